@@ -66,8 +66,7 @@ def imports(node: ast.AST) -> Iterator[str]:
     if isinstance(node, ast.Import):
         yield from (alias.name for alias in node.names)
     elif isinstance(node, ast.ImportFrom):
-        assert node.level == 0, "relative imports fail in files that pyinfra executes"
-        yield from (f"{node.module}.{alias.name}" for alias in node.names)
+        yield from (f"{'.' * node.level}{node.module}.{alias.name}" for alias in node.names)
     for child in ast.iter_child_nodes(node):
         yield from imports(child)
 
@@ -76,6 +75,10 @@ def imports(node: ast.AST) -> Iterator[str]:
 def test_a_layer_imports_only_downward(file: Path) -> None:
     tops = {name.partition(".")[0] for name in imports(tree(file))}
     assert tops & (FORBIDDEN[file.relative_to(REPO).parts[0]] | NEVER_IMPORTED) == set()
+    if file.parent.name == "programs":  # a package that is installed on the machines
+        assert tops <= {"", *sys.stdlib_module_names}
+    else:
+        assert "" not in tops, "relative imports fail in files that pyinfra executes"
 
 
 def test_the_site_package_imports_no_derived_code() -> None:
@@ -89,7 +92,7 @@ def test_only_drift_imports_drift() -> None:
     found = {
         relative_path(file): [name for name in imports(tree(file)) if "drift" in name.split(".")]
         for file in CODE
-        if "drift" not in file.relative_to(REPO).parts
+        if "drift" not in module(file).split(".")
     }
     assert {file: names for file, names in found.items() if names} == {}
 

@@ -1,0 +1,6 @@
+"""Backup, drill and restore, of the cluster and of the applications' volumes (docs/backup.md).
+
+Nothing is deleted before its replacement was read and verified. Empty data never replaces a good
+backup. No failure is silent. The repository's address and its credentials are enough to get
+everything back, and a worker has only those of the volumes.
+"""

@@ -1,0 +1,193 @@
+"""restic, with typed answers. As a command: restic itself, for the backup of the cluster."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import signal
+import subprocess
+from collections.abc import Iterable
+from dataclasses import dataclass
+from datetime import datetime
+from functools import cached_property
+from pathlib import Path
+from typing import Any, NoReturn
+
+from . import Failure
+from .environment import Credentials
+from .settings import Repository, Settings
+
+ANSWER_S = 60  # for a question that reads one small file
+# restic has an exit code for a missing repository only since 0.17. These are its backends' words.
+MISSING = re.compile(
+    r"unable to open config file: .*(does not exist|doesn't exist|no such file|not ?found|: 404\b)",
+    re.IGNORECASE,
+)
+
+
+class TooSlow(Failure):
+    """restic was stopped at its time limit."""
+
+
+class WrongPassword(Failure):
+    """The repository is there, and has another password."""
+
+
+@dataclass(frozen=True)
+class Snapshot:
+    id: str
+    time: datetime  # with the time zone of the machine that made it
+    host: str = ""
+    tags: tuple[str, ...] = ()
+    paths: tuple[str, ...] = ()
+
+    @property
+    def short_id(self) -> str:
+        return self.id[:8]
+
+    @staticmethod
+    def parse(item: dict[str, Any]) -> Snapshot:
+        """From one item of ``restic snapshots --json``."""
+        tags, paths = (tuple(item.get(key) or ()) for key in ("tags", "paths"))
+        time = datetime.fromisoformat(item["time"])
+        return Snapshot(item["id"], time, item.get("hostname", ""), tags, paths)
+
+
+class Restic:
+    """One repository. Each method raises Failure unless restic has done all of its work.
+
+    Reading takes no lock, because a machine that died may have left one.
+    """
+
+    def __init__(self, repository: Repository | None) -> None:
+        if repository is None:
+            raise Failure("this machine does not make that backup: see docs/backup.md")
+        self.repository = repository
+        self.credentials = Credentials.read(repository.folder)
+
+    def run(self, *words: str | Path, cwd: Path | None = None, seconds: float | None = None) -> str:
+        """What ``restic WORDS`` prints."""
+        return self._run(self.password, words, cwd, seconds)
+
+    def exists(self) -> bool:
+        """False only if the server says that there is no repository; no answer is a Failure."""
+        try:
+            self.run("--no-lock", "cat", "config", seconds=ANSWER_S)
+        except Failure as failure:
+            if MISSING.search(str(failure)):
+                return False
+            raise
+        return True
+
+    def snapshots(self, host: str | None = None, seconds: float | None = None) -> list[Snapshot]:
+        """All snapshots, or those of ``host``; the oldest one first."""
+        items = json.loads(self.run("--no-lock", "snapshots", "--json", seconds=seconds)) or ()
+        found = sorted(map(Snapshot.parse, items), key=lambda snapshot: snapshot.time)
+        return [snapshot for snapshot in found if host in (None, snapshot.host)]
+
+    def backup(
+        self,
+        path: str,
+        *options: str,
+        cwd: Path,
+        host: str,
+        tags: Iterable[str] = (),
+        seconds: float | None = None,
+    ) -> str:
+        """Back up ``path``, which is relative to ``cwd``. Returns the snapshot's short id."""
+        words = ("--json", "--quiet", f"--host={host}", *(f"--tag={tag}" for tag in tags), *options)
+        said = self.run("backup", *words, "--", path, cwd=cwd, seconds=seconds)
+        summary = next(line for line in reversed(said.splitlines()) if '"snapshot_id"' in line)
+        return str(json.loads(summary)["snapshot_id"])[:8]
+
+    def restore(self, snapshot: str, target: Path, *options: str) -> None:
+        self.run("--no-lock", "restore", "--quiet", f"--target={target}", *options, "--", snapshot)
+
+    def size(self, snapshot: str) -> int:
+        """The bytes that a restore writes."""
+        return int(json.loads(self.run("--no-lock", "stats", "--json", snapshot))["total_size"])
+
+    def forget(self, snapshots: Iterable[str], prune: bool = True) -> None:
+        """Delete the snapshots with these ids."""
+        if ids := list(snapshots):
+            self.run("forget", "--quiet", *(["--prune"] if prune else []), "--", *ids)
+
+    def unlock(self) -> None:
+        """Remove the locks of dead processes, as a power cut leaves them."""
+        self.run("unlock", "--quiet")
+
+    def check(self, subset: str = "100%") -> None:
+        """Check the repository's structure, and read this part of its data."""
+        self.run("check", "--quiet", f"--read-data-subset={subset}")
+
+    def become(self, words: list[str]) -> NoReturn:
+        """Replace this process by restic."""
+        os.execvpe("restic", self.command(*words), self.environment(self.password))
+
+    @cached_property
+    def password(self) -> str:
+        """The one of the credentials' passwords that the repository has, or else the first."""
+        passwords = self.credentials.passwords
+        for password in passwords if len(passwords) > 1 else ():
+            try:
+                self._run(password, ("--no-lock", "cat", "config"), None, ANSWER_S)
+            except WrongPassword:
+                continue
+            except Failure as failure:
+                if MISSING.search(str(failure)):
+                    break
+                raise
+            return password
+        return passwords[0]
+
+    def command(self, *words: str | Path) -> list[str]:
+        options = ["--no-cache", f"--repo={self.repository.address}"]
+        if self.repository.login:
+            # restic 0.14 has no option for ssh's arguments, only for all of its command line
+            folder = self.repository.folder
+            ssh = (
+                f"ssh -i {folder}/ssh-key -o IdentitiesOnly=yes -o BatchMode=yes "
+                "-o ConnectTimeout=20 -o ServerAliveInterval=20 "
+                f"-o StrictHostKeyChecking=accept-new -o UserKnownHostsFile={folder}/known_hosts"
+            )
+            options += ["-o", f"sftp.command={ssh} {' '.join(self.repository.login)} -s sftp"]
+        return ["restic", *options, *map(str, words)]
+
+    def environment(self, password: str) -> dict[str, str]:
+        # restic would prefer the RESTIC_PASSWORD_FILE of a person's own backups
+        own = ("RESTIC_PASSWORD", "RESTIC_REPOSITORY")
+        inherited = {name: value for name, value in os.environ.items() if not name.startswith(own)}
+        return {**inherited, **self.credentials.variables, "RESTIC_PASSWORD": password}
+
+    def _run(
+        self, password: str, words: tuple[str | Path, ...], cwd: Path | None, seconds: float | None
+    ) -> str:
+        verb = next(word for word in map(str, words) if not word.startswith("-"))
+        what = f"restic {verb} at {self.repository.address}"
+        with subprocess.Popen(
+            self.command(*words), cwd=cwd, env=self.environment(password), stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE, stderr=subprocess.PIPE, encoding="utf-8", errors="replace",
+        ) as process:  # fmt: skip
+            try:
+                out, err = process.communicate(timeout=seconds)
+            except subprocess.TimeoutExpired:
+                raise TooSlow(f"{what} was not done after {seconds:g} s") from None
+            finally:
+                _stop(process)
+        if process.returncode:
+            kind = WrongPassword if "wrong password or no key found" in err else Failure
+            raise kind(f"{what} failed with {process.returncode}: {err.strip()[-2000:]}")
+        return out
+
+
+def _stop(process: subprocess.Popen[str]) -> None:
+    process.send_signal(signal.SIGINT)  # then restic removes its lock
+    try:
+        process.wait(3)
+    except subprocess.TimeoutExpired:
+        process.kill()
+
+
+def main(settings: Settings, argv: list[str]) -> int:
+    Restic(settings.cluster_repository).become(argv)
