@@ -34,10 +34,11 @@ AGE_KEY = (
 
 @operation()
 def install(
-    manifests: Pinned, folder: str
+    manifests: Pinned, folder: str, valkey: str = ""
 ) -> Generator[StringCommand | FunctionCommand, None, None]:
     """Install Argo CD unless a deploy has done it before. ``folder``: the controller's, for the
-    manifests, which a control plane receives by standard input.
+    manifests, which a control plane receives by standard input. ``valkey``: another tag of its
+    image than the starter's.
 
     .. code:: python
 
@@ -47,7 +48,7 @@ def install(
         host.noop(f"Argo CD was installed in version {found}; now Git names its version")
         return
     yield from controller.fetch._inner(wanted=[manifests], folder=folder)
-    files = starter.files_of_argo_cd()
+    files = starter.files_of_argo_cd(valkey)
     script = shell.script(
         "operations/argo_cd.sh",
         kubectl=KUBECTL,

@@ -11,7 +11,7 @@ from deploys.kubernetes.pod_network import IMAGES_S
 from deploys.machine.node import pin_artefacts
 from deploys.run import Run
 from facts.platform import PlatformState
-from homelab.artefacts import starter
+from homelab.artefacts import images, location, starter
 from homelab.documents import platform
 from homelab.site import derived
 from homelab.site.model import Site
@@ -27,8 +27,13 @@ def install_platform(run: Run) -> None:
     """
     site = run.site
     folder, seconds = derived.out_folder(site), max(IMAGES_S, site.timings.gate_s)
-    (manifests,) = pin_artefacts(site, (starter.manifests(),))
-    argo_cd.install(name="Platform: Argo CD", manifests=manifests, folder=str(folder))
+    (manifests,) = pin_artefacts(site, (starter.manifests(location.manifest(site)),))
+    argo_cd.install(
+        name="Platform: Argo CD",
+        manifests=manifests,
+        folder=str(folder),
+        valkey=images.valkey_of_argo_cd(site),
+    )
     argo_cd.share_age_key(name="Platform: key for Secrets in Git", file=folder / "age.txt")
     gate.pass_gate(
         name="Platform: gate",

@@ -51,9 +51,7 @@ def _tags(site: Site, held: Manifest) -> dict[str, str]:
 
 def _newest(held: Manifest, path: str) -> str:
     """The highest version with which the manifest lists ``path``; "" if it does not."""
-    pattern = re.escape(path).replace(re.escape(ANY), r"(v?\d[\w.-]*)")
-    found = [match[1] for listed in held.entries if (match := re.fullmatch(pattern, listed))]
-    return max(found, key=_numbers, default="")
+    return max(held.versions(path, ANY), key=_numbers, default="")
 
 
 def _numbers(version: str) -> list[int]:

@@ -6,9 +6,12 @@ file has the registry's digest of some images, behind the tag.
 
 from __future__ import annotations
 
-from homelab.artefacts import starter
+from contextlib import suppress
+
+from homelab.artefacts import location, starter
 from homelab.artefacts.artefact import Artefact
 from homelab.artefacts.errors import ArtefactError
+from homelab.artefacts.manifest import EMPTY, Manifest
 from homelab.site.model import Site
 
 REGISTRY = "registry.k8s.io"  # kubeadm's default; the lock file has the names in this registry
@@ -36,7 +39,7 @@ def image(reference: str, digest: str | None = None) -> Artefact:
     return Artefact(name, tag, file(name, tag), "image", None, None, (), WHY, digest)
 
 
-def needed_images(site: Site) -> tuple[Artefact, ...]:
+def needed_images(site: Site, manifest: Manifest | None = None) -> tuple[Artefact, ...]:
     """All images that the site's nodes run. Raises ArtefactError if the lock file lacks one."""
     version, where = site.kubernetes.version, repository(site)
     names = [*CONTROL_PLANE, *(["kube-proxy"] if site.kubernetes.kube_proxy else [])]
@@ -51,10 +54,30 @@ def needed_images(site: Site) -> tuple[Artefact, ...]:
     if HEALTH in site.lock.images:  # a bundle of 222942a lacks it: the machines pull it
         found.append(locked_image(site, HEALTH))
     if site.platform:
-        found += map(image, starter.images_of_argo_cd())
-    if site.platform and site.artefacts.source == "bundle":  # they can't be pulled
-        found += map(image, starter.images_of_others())
+        pins: tuple[str, ...] = starter.images_of_argo_cd()
+        if site.artefacts.source == "bundle":  # they can't be pulled
+            pins += starter.images_of_others()
+        own, held = {one.name for one in found}, manifest or _in_bundle(site)
+        for pin in map(image, pins):
+            found += [pin] if pin.name in own else _all_tags(pin, held)
     return tuple(dict.fromkeys(found))
+
+
+def valkey_of_argo_cd(site: Site) -> str:
+    """The tag with which a deploy installs it."""
+    return _all_tags(image(starter.images_of_argo_cd()[1]), _in_bundle(site))[-1].version
+
+
+def _all_tags(pin: Artefact, held: Manifest) -> list[Artefact]:
+    """An image of the starter with each tag that a bundle has: only Git knows which one runs."""
+    return [image(f"{pin.name}:{tag}") for tag in held.versions(pin.path, pin.version)] or [pin]
+
+
+def _in_bundle(site: Site) -> Manifest:
+    with suppress(ArtefactError):  # it is not collected yet
+        if site.artefacts.source == "bundle":
+            return location.manifest(site)
+    return EMPTY
 
 
 def repository(site: Site) -> str:

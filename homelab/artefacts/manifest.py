@@ -50,6 +50,12 @@ class Manifest:
         """The paths below ``folder``, sorted."""
         return (path for path in sorted(self.entries) if path.startswith(folder + "/"))
 
+    def versions(self, path: str, version: str) -> list[str]:
+        """The versions with which ``path`` is listed, in the place of ``version``; oldest first."""
+        pattern = re.escape(path).replace(re.escape(version), r"([a-z-]*\d[\w.-]*)")
+        found = [match[1] for listed in self.entries if (match := re.fullmatch(pattern, listed))]
+        return sorted(found, key=lambda one: [int(number) for number in re.findall(r"\d+", one)])
+
 
 EMPTY = Manifest()
 

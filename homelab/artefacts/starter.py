@@ -1,7 +1,8 @@
 """``platform/``, the starter of the Git repository with the applications: its manifests and images.
 
 The toolkit installs Argo CD only once: then your Git repository names its version. So the versions
-are in the starter, and not in the lock file.
+are in the starter, and not in the lock file. A bundle or a mirror may be of another starter, as
+your repository may be. Then its versions are used.
 """
 
 from __future__ import annotations
@@ -11,12 +12,13 @@ from functools import cache
 
 from homelab import shell
 from homelab.artefacts.artefact import Artefact, Install
+from homelab.artefacts.manifest import EMPTY, Manifest
 
 FOLDER = shell.ROOT / "platform"
 ARGO_CD = FOLDER / "argo-cd"
-# Of the manifests at their tag. GitHub has checksums only of files that are attached to a release.
 URL = re.compile(r"(?<=  - )https://\S+")
-SHA256 = "6cdd269e07f27b50f9e481cc7e685443b26b79372001ff7868ff1543610417bd"
+# Of the manifests at their tag. GitHub has checksums only of files that are attached to a release.
+SHA256 = "d66136c93d0bb5af563e5dc784dfdf1276e13a2e2dbcd559454c84ebebcfbb04"
 
 
 @cache
@@ -40,17 +42,25 @@ def version(url: str) -> str:
     return next(part[1:] for part in url.split("/") if re.fullmatch(r"v[\d.]+", part))
 
 
-def manifests() -> Artefact:
-    """Argo CD's manifests, installed below the controller's output folder."""
+def manifests(held: Manifest = EMPTY) -> Artefact:
+    """Argo CD's manifests, installed below the controller's output folder: the starter's, or the
+    newest that a bundle or a mirror has instead."""
     place, path = Install("", "argo-cd/install.yaml", 0o644), url().removeprefix("https://")
-    return Artefact("argo-cd", version(url()), path, "binary", SHA256, None, (place,))
+    pin = version(url())
+    if not held.get(path) and (others := held.versions(path, pin)):
+        path = path.replace(pin, others[-1])
+        return Artefact("argo-cd", others[-1], path, "binary", None, None, (place,))
+    return Artefact("argo-cd", pin, path, "binary", SHA256, None, (place,))
 
 
-def files_of_argo_cd() -> dict[str, str]:
-    """The texts of ``argo-cd/`` by name, for a folder with the manifests as ``install.yaml``."""
+def files_of_argo_cd(valkey: str = "") -> dict[str, str]:
+    """The texts of ``argo-cd/`` by name, for a folder with the manifests as ``install.yaml``.
+    ``valkey``: another tag of its image."""
     files = sorted(ARGO_CD.glob("*.yaml"))
     found = {file.name: file.read_text(encoding="utf-8") for file in files}
     settings = found["kustomization.yaml"].replace(url(), "install.yaml")
+    if valkey:
+        settings = re.sub(r"(?<=newTag: )\S+", valkey, settings)
     return found | {"kustomization.yaml": settings}
 
 

@@ -68,8 +68,8 @@ def everything(site: Site, manifest: Manifest | None = None) -> tuple[Artefact, 
     """All artefacts of the site, without duplicates: for machines and controller, and images."""
     held = location.manifest(site) if manifest is None else manifest
     found = [artefact for item in nodes(site) for artefact in needed(site, item, held)]
-    found += [*needed_on_controller(site, held), *needed_images(site)]
-    found += [starter.manifests()] if site.platform else []
+    found += [*needed_on_controller(site, held), *needed_images(site, held)]
+    found += [starter.manifests(held)] if site.platform else []
     return tuple({artefact.path: artefact for artefact in found}.values())
 
 

@@ -7,12 +7,12 @@ namespace: argocd
 resources:
   - namespace.yaml
   - sops-plugin.yaml
-  - https://raw.githubusercontent.com/argoproj/argo-cd/v3.2.11/manifests/install.yaml
+  - https://raw.githubusercontent.com/argoproj/argo-cd/v3.6.7/manifests/install.yaml
 images:
   # Valkey is Redis under its old licence (BSD); Redis 8 has others.
   - name: public.ecr.aws/docker/library/redis
     newName: docker.io/valkey/valkey
-    newTag: 8.1.1
+    newTag: 8.1.12
 patches:
   # Dex connects Argo CD to login services that do not speak OpenID Connect.
   - target: {name: argocd-dex-server.*}

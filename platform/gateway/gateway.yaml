@@ -63,6 +63,10 @@ spec:
     kubernetes:
       envoyDeployment:
         replicas: 2
+        container:
+          # Its minor version must fit Envoy Gateway's: https://gateway.envoyproxy.io/news/releases/matrix/
+          # The default names a digest, by which the image from a bundle would not be found.
+          image: docker.io/envoyproxy/envoy:distroless-v1.40.2
         pod:
           topologySpreadConstraints:
             - maxSkew: 1

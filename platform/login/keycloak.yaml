@@ -25,7 +25,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 1000}
       containers:
         - name: keycloak
-          image: quay.io/keycloak/keycloak:26.7.3
+          image: quay.io/keycloak/keycloak:26.8.2
           args: [start, --import-realm]  # the realm is imported once; then it is Keycloak's
           env:
             - {name: KC_HOSTNAME, value: "https://login.home.internal"}

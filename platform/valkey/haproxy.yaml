@@ -16,7 +16,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 99}
       containers:
         - name: haproxy
-          image: docker.io/library/haproxy:3.0.11
+          image: docker.io/library/haproxy:3.0.31
           command: [haproxy, -W, -db, -f, /settings/haproxy.cfg]
           resources:
             requests: {cpu: 10m, memory: 50Mi}

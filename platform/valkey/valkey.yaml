@@ -25,7 +25,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 999, runAsGroup: 1000, fsGroup: 1000}
       containers:
         - name: valkey
-          image: docker.io/valkey/valkey:8.1.1
+          image: docker.io/valkey/valkey:8.1.12
           command: [sh, /scripts/start.sh, valkey]
           resources:
             requests: {cpu: 50m, memory: 100Mi}
@@ -40,7 +40,7 @@ spec:
             - {name: data, mountPath: /data}
             - {name: scripts, mountPath: /scripts}
         - name: sentinel
-          image: docker.io/valkey/valkey:8.1.1
+          image: docker.io/valkey/valkey:8.1.12
           command: [sh, /scripts/start.sh, sentinel]
           resources:
             requests: {cpu: 10m, memory: 20Mi}

@@ -9,7 +9,7 @@ from pathlib import Path
 from homelab.artefacts import starter
 from homelab.lab.debian import architecture, install_needed
 from homelab.lab.recipes import golang
-from homelab.lab.recipes.parts import ARGO_CD, image_version
+from homelab.lab.recipes.parts import ARGO_CD, INSTEAD, image_version
 from homelab.lab.recipes.recipe import (
     Recipe,
     Sources,
@@ -28,6 +28,19 @@ ROLES = ("server", "repo-server", "cmp-server", "application-controller", "notif
 POSTGRESQL = "usr/lib/postgresql/17/bin"
 
 
+def differences() -> list[str]:
+    """A line for each image whose program is not of the version that the starter names."""
+    others = INSTEAD | {"envoy": "the one that fits its Envoy Gateway"}
+    others |= dict.fromkeys(("valkey", "haproxy", "postgresql"), "the one of Debian 13")
+    pins = sorted({*starter.images_of_argo_cd(), *starter.images_of_others()})
+    names = {pin: pin.rpartition("/")[2].partition(":")[0] for pin in pins}
+    return [
+        f"{pin} can't be had here: the lab runs {others[name]}"
+        for pin, name in names.items()
+        if name in others
+    ]
+
+
 def _sops(sources: Sources) -> Recipe:
     shell = busybox(sources)
 
@@ -43,7 +56,7 @@ def _argocd(sources: Sources) -> Recipe:
 
     def fill(root: Path) -> None:
         newer_debian("argocd-base", ARGO_CDS, root)
-        module = Path(golang.describe(ARGO_CD, starter.manifests().version)["Dir"])
+        module = Path(golang.describe(ARGO_CD, image_version("argocd"))["Dir"])
         programs = root / "usr/local/bin"
         for script in ("entrypoint.sh", "hack/gpg-wrapper.sh", "hack/git-verify-wrapper.sh"):
             install(module / script, programs / Path(script).name)

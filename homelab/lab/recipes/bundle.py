@@ -29,7 +29,7 @@ from homelab.lab import bundles, cache, plan
 from homelab.lab.debian import Apt, architecture
 from homelab.lab.errors import LabError
 from homelab.lab.progress import say, step
-from homelab.lab.recipes import golang, images
+from homelab.lab.recipes import applications, golang, images
 from homelab.lab.recipes import manifests as platform_manifests
 from homelab.lab.recipes.parts import CILIUM, Part, wanted
 from homelab.lab.recipes.recipe import Sources
@@ -205,6 +205,8 @@ def _built(apt: Apt, stack: Stack) -> Bundle:
     had = {part: golang.nearest(part, version(stack.lock, part)) for part in stack.parts}
     lock = _as_had(stack.lock, had)
     stack = replace(stack, kubernetes=buildable(stack.kubernetes), lock=lock)
+    for line in applications.differences() if stack.platform else ():
+        say(line)
     if stack.present and bundles.has_all(stack.present, smallest(stack.present, stack)):
         return Bundle(stack.present, smallest(stack.present, stack))
     with ThreadPoolExecutor(2) as pool:  # one build downloads or links while the other compiles
@@ -217,6 +219,7 @@ def _built(apt: Apt, stack: Stack) -> Bundle:
         **{part.name: folder.name for part, folder in folders.items()},
         "architecture": arch,
         "site": repr(site),
+        "applications": repr(applications.differences() if stack.platform else []),
     }
 
     def build(folder: Path) -> None:

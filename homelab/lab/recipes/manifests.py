@@ -1,5 +1,5 @@
 """The manifests to which the starter repository refers by URL, made from their source as upstream
-makes them for a release."""
+makes them for a release. They are of the versions that the lab builds, with the starter's tags."""
 
 import shutil
 from pathlib import Path
@@ -7,7 +7,7 @@ from pathlib import Path
 from homelab.artefacts import starter
 from homelab.lab.errors import LabError
 from homelab.lab.recipes import golang
-from homelab.lab.recipes.parts import ARGO_CD, CERT_MANAGER, CLOUDNATIVE_PG, ENVOY_GATEWAY
+from homelab.lab.recipes.parts import ARGO_CD, CERT_MANAGER, CLOUDNATIVE_PG, ENVOY_GATEWAY, PLATFORM
 from homelab.lab.shell import run
 
 # Each module's chart with its options, or the folder that has the manifests themselves.
@@ -26,23 +26,34 @@ CHARTS: dict[str, tuple[str, ...]] = {
 
 
 def write(bundle: Path, helm: Path, work: Path) -> None:
-    """Write them to the bundle, where their URLs say."""
+    """Write them to the bundle, where the URLs of their versions say."""
     for url in starter.urls():
-        module = next((one for one in CHARTS if "/".join(one.split("/")[1:3]) in url), None)
-        if module is None:
-            raise LabError(f"{url} can't be built", "it has no recipe", "add one")
-        dest = bundle / url.removeprefix("https://")
+        module, version = _built(url)
+        dest, pin = bundle / path(url), starter.version(url)
         dest.parent.mkdir(parents=True)
-        version = starter.version(url)
         source = Path(golang.describe(module, version)["Dir"])
         folder, *options = CHARTS[module]
         if not options:
-            shutil.copyfile(source / folder / dest.name, dest)
+            text = (source / folder / dest.name).read_text()
+            dest.write_text(text.replace(f":v{version}\n", f":v{pin}\n"))
             continue
         chart = work / Path(folder).name
         shutil.copytree(source / folder, chart, copy_function=shutil.copyfile)
-        _set_version(chart, version)
+        _set_version(chart, pin)
         dest.write_text(run([helm, "template", options[0], chart, *options[1:]]))
+
+
+def path(url: str) -> str:
+    """Where a built bundle has the manifests that it offers for a URL of the starter."""
+    return url.removeprefix("https://").replace(starter.version(url), _built(url)[1])
+
+
+def _built(url: str) -> tuple[str, str]:
+    """The module, and the lab's version of it."""
+    for part in PLATFORM:
+        if part.module in CHARTS and "/".join(part.module.split("/")[1:3]) in url:
+            return part.module, part.version
+    raise LabError(f"{url} can't be built", "it has no recipe", "add one")
 
 
 def _set_version(chart: Path, version: str) -> None:

@@ -117,16 +117,22 @@ ARGO_CD = "github.com/argoproj/argo-cd/v3"
 CERT_MANAGER = "github.com/cert-manager/cert-manager"
 ENVOY_GATEWAY = "github.com/envoyproxy/gateway"
 CLOUDNATIVE_PG = "github.com/cloudnative-pg/cloudnative-pg"
+# What a built lab runs instead of the starter's versions, by the image's name.
+INSTEAD = {
+    "argocd": "3.2.12",  # later modules lack their folder gitops-engine
+    "gateway": "1.9.0",  # later ones need a newer Go
+    "keycloak": "26.7.3",
+}
 
 
 def image_version(name: str) -> str:
-    """The version of an image in ``platform/``; from its tag, ``v3.13.3-alpine``."""
+    """The lab's version of an image in ``platform/``; mostly from its tag, ``v3.13.3-alpine``."""
     tags = dict(one.rpartition("/")[2].split(":") for one in starter.images_of_others())
-    return tags[name].removeprefix("v").partition("-")[0]
+    return (tags | INSTEAD)[name].removeprefix("v").partition("-")[0]
 
 
 PLATFORM = (
-    Part("argo-cd", ARGO_CD, starter.manifests().version, {"argocd": "cmd"}, 600,
+    Part("argo-cd", ARGO_CD, image_version("argocd"), {"argocd": "cmd"}, 600,
          {f"{ARGO_CD}/common.version": "{v}"}),
     # as in hack/tool-versions.sh of Argo CD
     Part("kustomize", "sigs.k8s.io/kustomize/kustomize/v5", "5.7.0", {"kustomize": ""}, 30),

@@ -13,6 +13,7 @@ from urllib.request import urlretrieve
 from homelab.artefacts import starter
 from homelab.lab import plan
 from homelab.lab.paths import REPO
+from homelab.lab.recipes import manifests
 from tests.e2e.support.rig import OUTSIDE, in_network
 
 PORT = 9418  # git daemon's
@@ -42,6 +43,7 @@ def serving(folder: Path, bundle: Path) -> Iterator[Repository]:
         text = settings.read_text()
         for url in filter(text.__contains__, starter.urls()):
             place, name = bundle / url.removeprefix("https://"), url.rpartition("/")[2]
+            place = place if place.exists() else bundle / manifests.path(url)
             if place.exists():
                 shutil.copy(place, settings.parent / name)
             else:
