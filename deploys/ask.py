@@ -14,6 +14,8 @@ from typing import Any
 
 from pyinfra.api.facts import FactBase
 
+from deploys.backup.timers import VOLUMES
+from deploys.jobs import machine_jobs
 from facts.accounts import People
 from facts.addon_manifests import AddonManifests
 from facts.apt import AptState
@@ -26,6 +28,7 @@ from facts.etcd import Etcd
 from facts.haproxy import HAProxy
 from facts.hardware import Sensors
 from facts.images import RuntimeImages
+from facts.jobs import JobStamps
 from facts.kernel import KernelState
 from facts.keys import PrivateKeys
 from facts.kubelet import Kubelet
@@ -40,6 +43,7 @@ from facts.static_pods import StaticPodState
 from facts.stored import Stored
 from facts.survey import MachineSurvey
 from facts.time_sync import Clock
+from facts.volume_ages import VolumeAges
 from facts.vrrp import Vrrp
 from homelab.artefacts import manifest, table
 from homelab.artefacts.artefact import Artefact
@@ -117,6 +121,12 @@ def machine_questions(
         "kubelet": (Kubelet(), {}),
         "static_pods": (StaticPodState(), {}),
     }
+    if jobs := machine_jobs(site, machine):
+        questions["jobs"] = (JobStamps(), {})
+    if VOLUMES in jobs:
+        questions["volumes"] = (VolumeAges(), {"program": VOLUMES.command, "verb": "folders"})
+        if speaker:
+            questions["snapshots"] = (VolumeAges(), {"program": VOLUMES.command, "verb": "list"})
     if artefacts:
         paths = [path for artefact in _upstreams(site, machine) for path in artefact.files]
         questions["artefacts"] = (PlacedArtefacts(), {"paths": paths})

@@ -25,6 +25,7 @@ def main() -> None:
         notify.report_failed_run(run.site)
     if machine == run.anchor and not run.founding:
         health.mark_nodes(run)  # a killed run may have left a node cordoned
+        updates.refresh_kubeconfig(run)
     health.verify_vip(run)
     turns = updates.to_patch(run)
     check_others(run, machine, turns)

@@ -13,6 +13,7 @@ from pyinfra.api import FactBase, FunctionCommand, StringCommand, operation
 
 from facts.layer import APPLIED
 from facts.nodes import Nodes
+from homelab.documents.renewal import STAMP_KUBECONFIG
 from homelab.site import derived
 from operations import controller, quiet
 
@@ -122,6 +123,8 @@ def _write_kubeconfig(path: Path, source: str, server: str) -> None:
             f"{path}: {error.strerror}: the admin kubeconfig is not kept. Free space there, and "
             "run the same command again"
         )
+    else:
+        quiet.read_quietly(host, f"{STAMP_KUBECONFIG} || true")
 
 
 @operation()

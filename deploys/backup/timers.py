@@ -1,21 +1,23 @@
-"""When the backups and their drills run, for how long, and how old their last success may be."""
+"""When the backups and their drill run, for how long, and how old their last success may be."""
 
 from __future__ import annotations
 
 from datetime import timedelta
 
+from deploys.backup.documents import CLUSTER_FOLDER, VOLUMES_FOLDER, command
+from homelab.documents import job
+from homelab.documents.document import Layer
 from homelab.documents.job import Job
 from homelab.site import derived
 from homelab.site.model import Machine, Site
 
-PROGRAMS = "/usr/local/lib/homelab"
 DAILY, WEEKLY = timedelta(hours=36), timedelta(days=8)
 ON_NODE = "ConditionPathExists=/etc/kubernetes/kubelet.conf"
-WITHOUT_KEYS = """\
+WITHOUT_KEYS = f"""\
 # A running pod can replace a folder by a link while restic reads it: hide the cluster's keys.
 InaccessiblePaths=-/var/lib/etcd -/var/lib/kubelet
 TemporaryFileSystem=/etc/kubernetes
-BindPaths=/etc/kubernetes/homelab/volumes"""
+BindPaths={VOLUMES_FOLDER}"""
 
 
 def _at(calendar: str) -> str:
@@ -26,7 +28,7 @@ def _at(calendar: str) -> str:
 BACKUP = Job(
     "homelab-backup",
     "Back up the cluster, on one control plane at a time",
-    f"{PROGRAMS}/backup",
+    command("backup"),
     _at("00/6:00"),
     limit="3h",
     again="10min",
@@ -35,18 +37,19 @@ BACKUP = Job(
 )
 DRILL = Job(
     "homelab-drill",
-    "Check the cluster's backups, and restore the newest one as a test",
-    f"{PROGRAMS}/drill",
+    "Check the repositories, and restore from them as a test",
+    command("drill"),
     _at("Sun 12:00"),
-    limit="2h",
-    again="10min",
+    limit="12h",
+    again="1h",
     oldest=WEEKLY,
+    tries=2,
     service_lines="Nice=10",
 )
 VOLUMES = Job(
     "homelab-volumes",
     "Back up the applications' volumes on this machine",
-    f"{PROGRAMS}/volumes",
+    command("volumes"),
     _at("03:00"),
     limit="12h",
     again="1h",  # each try stops the applications for some seconds
@@ -55,22 +58,9 @@ VOLUMES = Job(
     shared=False,
     unit_lines=ON_NODE,
     # the applications also go on if the program was killed
-    service_lines=f"Nice=10\nExecStopPost=-{PROGRAMS}/volumes resume\n{WITHOUT_KEYS}",
+    service_lines=f"Nice=10\nExecStopPost=-{command('volumes')} resume\n{WITHOUT_KEYS}",
 )
-VOLUMES_DRILL = Job(
-    "homelab-volumes-drill",
-    "Check the backups of volumes, and read this machine's as a test",
-    f"{PROGRAMS}/volumes drill",
-    _at("Sun 14:00"),
-    limit="12h",
-    again="1h",
-    oldest=WEEKLY,
-    tries=2,
-    shared=False,
-    unit_lines=ON_NODE,
-    service_lines=f"Nice=10\n{WITHOUT_KEYS}",
-)
-OF_CLUSTER, OF_VOLUMES = (BACKUP, DRILL), (VOLUMES, VOLUMES_DRILL)
+OF_CLUSTER, OF_VOLUMES = (BACKUP, DRILL), (VOLUMES,)
 ALL = (*OF_CLUSTER, *OF_VOLUMES)
 
 
@@ -82,3 +72,21 @@ def jobs(site: Site, machine: Machine) -> tuple[Job, ...]:
         *(OF_CLUSTER if machine in derived.control_planes(site) else ()),
         *(OF_VOLUMES if site.backup.volumes else ()),
     )
+
+
+def cluster(site: Site, machine: Machine) -> Layer:
+    """The units of the cluster's backup."""
+    return _layer(site, machine, "backup", OF_CLUSTER, CLUSTER_FOLDER)
+
+
+def volumes(site: Site, machine: Machine) -> Layer:
+    """The units of the volumes' backup."""
+    return _layer(site, machine, "volumes", OF_VOLUMES, VOLUMES_FOLDER)
+
+
+def _layer(site: Site, machine: Machine, name: str, own: tuple[Job, ...], folder: str) -> Layer:
+    """A machine without these jobs also loses the ``folder`` with their credentials."""
+    if set(own).isdisjoint(jobs(site, machine)):
+        return Layer(name, (), activate=job.stop(own), absent=(folder, *job.paths(own)))
+    activate = f"set -e\n{job.start(own)}"
+    return Layer(name, job.documents(site, own), activate=activate, units=job.timers(own))

@@ -27,7 +27,9 @@ from deploys import layers as layers_of
 from deploys.drift.admin_keys import admin_keys
 from deploys.drift.declared import Declared, read_declared
 from deploys.drift.encryption import expect_encryption
+from deploys.drift.kubeconfig import valid_until
 from deploys.drift.transport import Transport, choose_transport, parse_texts
+from deploys.jobs import machine_jobs
 from deploys.progress import Clock
 from deploys.run import Run
 from facts import batch
@@ -86,8 +88,9 @@ def read(site: Site, hosts: Iterable[tuple[str, dict[str, Any]]]) -> View:
         for target in targets.values():
             target.disconnect()
     return View(
-        site, tuple(observed.values()), datetime.now(UTC), known.images, known.unread, switch.get()
-    )
+        site, tuple(observed.values()), datetime.now(UTC), known.images, known.unread,
+        switch.get(), valid_until(site),
+    )  # fmt: skip
 
 
 def _read_switch(site: Site) -> ObservedSwitch | None:
@@ -128,6 +131,7 @@ def _read_details(run: Run, known: Declared, target: Host, before: Observed) -> 
         layers=tuple(layers),
         artefacts=artefacts,
         packages=packages.needed_packages(run.site, machine, survey.is_container),
+        jobs=machine_jobs(run.site, machine),
         admin_keys=admin_keys(run.site, machine),
     )
 

@@ -15,6 +15,7 @@ from typing import Any
 
 from rich.console import Console
 
+from deploys.backup import drift as backup
 from deploys.drift import fix, notifications, timer
 from deploys.drift.options import options
 from deploys.drift.rack import rack
@@ -37,6 +38,7 @@ from homelab.site.model import Site
 from homelab.site.rules.notify import read_receiver
 from homelab.site.text_file import TextFileError
 
+SUBJECTS = (backup.findings,)
 Ask = Callable[[Site, Iterable[tuple[str, dict[str, Any]]]], View]
 
 
@@ -163,7 +165,8 @@ def run(args: Namespace, site: Site, accepted: tuple[Acceptance, ...], ask: Ask)
     now = datetime.now(UTC)
     # If one of these is unread, findings about the cluster may be missing.
     sources = {m.name for m in (*derived.control_planes(site), *derived.balancers(site))}
-    findings, pairs = baseline.apply_baseline(compare(view), accepted, now.date(), sources)
+    found = compare(view, SUBJECTS)
+    findings, pairs = baseline.apply_baseline(found, accepted, now.date(), sources)
     report = Report(
         site.name, now, time.monotonic() - start, rack(view), findings, pairs,
         fail_on=Severity[args.fail_on.upper()],

@@ -15,14 +15,12 @@ def main() -> None:
     if not found:
         sys.exit(f"Prometheus does not answer: {' '.join(answers)[:500]}")
     sent = json.loads((file.read_text() if file.exists() else "") or "{}")
-    firing = {
-        # the text may have a number that changes
-        json.dumps(alert["labels"], sort_keys=True): alert["annotations"].get("summary")
-        or alert["labels"]["alertname"]
-        for alerts in found
-        for alert in alerts
-        if alert["state"] == "firing"
-    }
+    firing = {}
+    for alert in (alert for alerts in found for alert in alerts):
+        key = json.dumps(alert["labels"], sort_keys=True)  # the text may have a number that changes
+        # after a restart of Prometheus, an alert that goes on is pending again
+        if alert["state"] == "firing" or (alert["state"] == "pending" and key in sent):
+            firing[key] = alert["annotations"].get("summary") or alert["labels"]["alertname"]
     Path(f"{file}.new").write_text(json.dumps(firing))
     news = [text for key, text in firing.items() if key not in sent]
     over = [f"over: {text}" for key, text in sent.items() if key not in firing]

@@ -9,6 +9,4 @@ is_fragmented() {
 		END { exit !(size > smallest && used < size * share) }'
 }
 
-defragment() { # no failure of this service: it would be repeated soon, and interrupt the member again
-	$etcdctl --command-timeout=15m defrag || echo "etcd is not defragmented; the next try is tomorrow"
-}
+defragment() { $etcdctl --command-timeout=15m defrag; }

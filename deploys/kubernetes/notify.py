@@ -11,9 +11,11 @@ from typing import TYPE_CHECKING
 from pyinfra import logger
 from pyinfra.context import ctx_state
 
+from deploys.jobs import machine_jobs
 from homelab import shell
 from homelab.documents.document import Document, Layer
-from homelab.documents.notify import ALERTS, DRIFT, RECEIVER, notify
+from homelab.documents.job import NO_RETRY, Job
+from homelab.documents.notify import ALERTS, DRIFT, RECEIVER, WORKERS, notify
 from homelab.notify import send
 from homelab.site import derived
 from homelab.site.model import Machine, Site
@@ -23,47 +25,50 @@ from operations import layer
 if TYPE_CHECKING:
     from deploys.run import Run
 
-TRIES = 3  # ten minutes apart: a NAS or a router that restarts is no reason for a message
+TRIES = Job.tries
+ANNOTATION = "homelab/notification"  # of a worker's Node
 
 
 def notify_layer(site: Site, machine: Machine) -> Layer:
     """The programs and units; without ``notify`` in the site, nothing of them is left."""
-    turn = shell.script(
-        "deploys/kubernetes/turn.sh",
-        machine=machine.name,
-        lease="homelab-message",
-        lease_s=20 * 3600,
-        taken="has sent a message about this service, which is repeated once a day",
+    services = [job.name for job in machine_jobs(site, machine)]
+    report = shell.script(
+        "deploys/kubernetes/notify.sh", machine=machine.name, tries=TRIES, no_retry=NO_RETRY
     )
-    sender = shell.script("homelab/notify.sh", receiver=RECEIVER)
-    report = shell.script("deploys/kubernetes/notify.sh", tries=TRIES)
-    watchers = {}
-    if site.notify and site.reader:  # only that login is drift's alone
-        watchers[DRIFT] = shell.script(
-            "deploys/kubernetes/watch_drift.sh", reader=derived.READER, name=machine.name
-        )
-    if site.notify and site.platform:
-        turn_of_alerts = shell.script(
+    if machine not in derived.control_planes(site):
+        leave = shell.script("deploys/kubernetes/notify_worker.sh", annotation=ANNOTATION)
+        return notify(site, leave + report, {}, services)
+
+    def in_turn(lease: str, lease_s: int, taken: str) -> str:
+        """Shell functions by which one control plane sends."""
+        return shell.script(
             "deploys/kubernetes/turn.sh",
-            machine=machine.name,
-            lease=ALERTS,
-            lease_s=10 * 60,
-            taken="sends the alerts",
-        )
-        watch = shell.script(
-            "deploys/kubernetes/watch_alerts.sh",
-            site=site.name,
-            sent="/var/lib/homelab/alerts.json",
-            compare=shell.python("deploys/kubernetes/compare_alerts.py"),
-        )
-        watchers[ALERTS] = turn_of_alerts + sender + watch
-    return notify(site, turn + sender + report, watchers)
+            machine=machine.name, lease=lease, lease_s=lease_s, taken=taken,
+        ) + shell.script("homelab/notify.sh", receiver=RECEIVER)  # fmt: skip
+
+    alerts = shell.script(
+        "deploys/kubernetes/watch_alerts.sh",
+        site=site.name,
+        sent="/var/lib/homelab/alerts.json",
+        compare=shell.python("deploys/kubernetes/compare_alerts.py"),
+    )
+    workers = shell.script("deploys/kubernetes/watch_workers.sh", annotation=ANNOTATION)
+    watchers = {
+        DRIFT: shell.script(
+            "deploys/kubernetes/watch_drift.sh", reader=derived.READER, name=machine.name
+        ),
+        ALERTS: in_turn(ALERTS, 600, "sends the alerts") + alerts,
+        WORKERS: in_turn(WORKERS, 600, "sends the workers' notifications") + workers,
+    }
+    own = {name: script for name, script in watchers.items() if name in services}
+    taken = "has sent a message about this service, which is repeated once a day"
+    return notify(site, in_turn("homelab-message", 20 * 3600, taken) + report, own, services)
 
 
 def install_messages(run: Run, machine: Machine) -> None:
-    """Install the receiver's address, which only the controller knows, then the units."""
+    """Install the receiver's address, on control planes only, then the units."""
     site, units = run.site, notify_layer(run.site, machine)
-    if site.notify is not None:
+    if site.notify is not None and machine in derived.control_planes(site):
         first = machine == derived.control_planes(site)[0]
         layer.apply_layer(name="Messages: receiver", layer=receiver(site, first))
     if run.differs(machine, units):

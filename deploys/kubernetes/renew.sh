@@ -3,6 +3,7 @@
 # static pods behind the quorum guard. In another night it defragments etcd, behind the same guard.
 # take_turn (turn.sh) allows one machine at a time.
 : "${days?}" "${config?}" "${remember?}" "${before?}" "${leave?}" "${gate?}" "${back?}"
+: "${no_retry?}" "${stamp?}" "${stamp_kubeconfig?}"
 set -eu
 pki=/etc/kubernetes/pki
 
@@ -87,10 +88,13 @@ else
 	echo "no certificate expires within $days days"
 	is_fragmented || exit 0
 	step_aside
-	defragment
+	code=0
+	defragment || code=$no_retry # another try would interrupt the member again
 	come_back
-	exit 0
+	[ "$code" = 0 ] || echo "etcd is not defragmented; the next try is tomorrow" >&2
+	exit "$code"
 fi
+[ -e "$stamp" ] || sh -c "$stamp_kubeconfig" || : # the controller's copy stays the old one
 echo "$mode" >"$unfinished"
 kubeadm certs renew all --config "$config" || {
 	# The static pods go on with the certificates before it, so this machine can serve.

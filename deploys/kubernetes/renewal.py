@@ -13,7 +13,16 @@ from deploys import conditions
 from deploys.kubernetes import manifests
 from homelab import shell
 from homelab.documents.document import Layer
-from homelab.documents.renewal import FRAGMENTED, FRAGMENTED_FROM, NAME, SCRIPT, renewal
+from homelab.documents.job import NO_RETRY
+from homelab.documents.renewal import (
+    FRAGMENTED,
+    FRAGMENTED_FROM,
+    KUBECONFIG_STAMP,
+    NAME,
+    SCRIPT,
+    STAMP_KUBECONFIG,
+    renewal,
+)
 from homelab.site import derived
 from homelab.site.model import Machine, Site
 from operations import certificates, gate, guard, lock
@@ -57,6 +66,9 @@ def renewal_script(site: Site, machine: Machine) -> str:
     renew = shell.script(
         "deploys/kubernetes/renew.sh",
         days=DAYS,
+        no_retry=NO_RETRY,
+        stamp=KUBECONFIG_STAMP,
+        stamp_kubeconfig=STAMP_KUBECONFIG,
         config=CONFIG,
         remember=manifests.remember_manifests(),
         before=manifests.BEFORE,

@@ -7,14 +7,16 @@ from pyinfra import inventory, logger
 from pyinfra.api.exceptions import DeployError
 
 from deploys import conditions
+from deploys.backup import timers
 from deploys.run import Run, ask_all
 from deploys.turn import is_balancer, turn
 from facts.apt import Apt, AptState
+from facts.kubectl import ADMIN
 from facts.updates import PendingUpdates, Updates
 from homelab.documents.host import NOT_FROM_APT
 from homelab.site import derived
 from homelab.site.model import Machine
-from operations import patch, power
+from operations import health, jobs, patch, power
 
 _turn = RLock()
 _due: list[list[Machine]] = []
@@ -73,9 +75,26 @@ def describe(updates: Updates, apt: Apt) -> str:
 def patch_machine(run: Run, machine: Machine) -> None:
     """Install the updates of one machine. Its pods move away, because it may reboot."""
     more = conditions.balancer_works(run.site) if is_balancer(run, machine) else ()
+    backups = [job.name for job in timers.jobs(run.site, machine)]
+    if backups:
+        jobs.pause(name=f"Patch: {machine.name}, backups end and pause", jobs=backups)
     with turn(run, machine, "Patch", more, evict=True):
         patch.install_updates(
             name=f"Patch: {machine.name}, updates and restarts of services",
             _timeout=patch.LIMIT_S,
         )
         power.reboot_if_due(name=f"Patch: {machine.name}, reboot if an update needs it")
+    if backups:
+        jobs.resume(name=f"Patch: {machine.name}, backups go on", jobs=backups)
+
+
+def refresh_kubeconfig(run: Run) -> None:
+    """Replace the controller's copy, if it has one: only the control planes renew theirs."""
+    copy = derived.out_folder(run.site) / "admin.conf"
+    if copy.exists():
+        health.fetch_kubeconfig(
+            name="Patch: admin kubeconfig on this controller",
+            source=ADMIN,
+            target=str(copy),
+            server=derived.api_url(run.site),
+        )

@@ -49,6 +49,7 @@ TimeoutStartSec={self.limit}
 Restart=on-failure
 RestartSec={self.again}
 RestartPreventExitStatus={NO_RETRY}
+Environment=NOTIFY_AFTER={self.tries} NOTIFY_SHARED={int(self.shared)}
 {self.service_lines}
 ExecStopPost=-/bin/sh -c 'mkdir -p {STAMPS}; if [ $$SERVICE_RESULT = success ]; \\
   then touch $$0.done; rm -f $$0.failed; else : >>$$0.failed; fi' {stamp}

@@ -1,20 +1,21 @@
-"""Messages of a control plane: about failed timers and Prometheus' alerts, and when drift no longer
-reads the machine."""
+"""Notifications of a machine: about failed jobs and Prometheus' alerts, and when drift no longer
+reads it."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from datetime import timedelta
 
-from homelab.documents import backup, renewal
+from homelab.documents import job, renewal, serving
 from homelab.documents.document import Document, Layer
-from homelab.documents.text import enable_unit, header, unit
+from homelab.documents.job import UNITS, Job
+from homelab.documents.text import header, unit
 from homelab.site.model import Site
 
 RECEIVER = "/etc/kubernetes/homelab/notify"  # curl's options, from the controller
 PROGRAM = "/usr/local/lib/homelab/notify"
-UNITS = "/etc/systemd/system"
-DRIFT, ALERTS = "homelab-watch-drift", "homelab-watch-alerts"
-_BACKUP = tuple(f"homelab-{name}" for name in backup.PROGRAMS)
+DRIFT, ALERTS, WORKERS = "homelab-watch-drift", "homelab-watch-alerts", "homelab-watch-workers"
+_BACKUP = ("homelab-backup", "homelab-drill")
 
 
 def program(watcher: str) -> str:
@@ -22,56 +23,39 @@ def program(watcher: str) -> str:
     return f"/usr/local/lib/homelab/{watcher.removeprefix('homelab-')}"
 
 
-def notify(site: Site, script: str, watchers: Mapping[str, str]) -> Layer:
+def notify(
+    site: Site, script: str, watchers: Mapping[str, str], services: Sequence[str] | None = None
+) -> Layer:
     """The layer of the programs, and a drop-in for each service whose failure is reported.
 
-    ``script``: shell of the program that reports a failure. ``watchers``: shell of :data:`DRIFT`
-    and :data:`ALERTS`, if the site declares what they watch (:mod:`deploys.kubernetes.notify`).
+    ``script``: shell of the program that reports a failure. ``watchers``: shell of those of
+    :data:`WATCHERS` that the machine runs (:mod:`deploys.kubernetes.notify`).
     """
-    services = (renewal.NAME, *(_BACKUP if site.backup else ())) if site.notify else ()
+    if services is None:
+        services = (renewal.NAME, *(_BACKUP if site.backup else ()), *watchers)
     documents = [
         Document(_drop_in(name), unit(site, "notify", DROP_IN.format(name=name)))
         for name in services
+        if site.notify
     ]
-    if site.notify:
-        text = f"#!/bin/sh\n{header(site, 'notify')}{script}"
-        documents.append(Document(PROGRAM, text, mode=0o755))
-    for name, text in watchers.items():
-        what, again, when = WATCHERS[name]
-        service = SERVICE.format(name=name, program=program(name), what=what, again=again)
-        documents += [
-            Document(program(name), f"#!/bin/sh\n{header(site, 'notify')}{text}", mode=0o755),
-            Document(f"{UNITS}/{name}.service", unit(site, "notify", service)),
-            Document(
-                f"{UNITS}/{name}.timer", unit(site, "notify", TIMER.format(what=what, when=when))
-            ),
-        ]
-    timers, others = (
-        [f"{name}.timer" for name in WATCHERS if (name in watchers) is wanted]
-        for wanted in (True, False)
-    )
-    lines = [f"systemctl stop {' '.join(others)} 2>/dev/null || :"] * bool(others)
-    lines += [f"{enable_unit(timer)}systemctl restart {timer}" for timer in timers]
-    wanted = {document.path for document in documents} | {_enabled(timer) for timer in timers}
+    scripts = {PROGRAM: script} if documents else {}
+    scripts |= {program(name): text for name, text in watchers.items()}
+    for path, text in scripts.items():
+        documents.append(Document(path, f"#!/bin/sh\n{header(site, 'notify')}{text}", mode=0o755))
+    own = [JOBS[name] for name in watchers]
+    others = [watcher for watcher in JOBS.values() if watcher not in own]
+    wanted = {document.path for document in documents} | ({RECEIVER} if site.notify else set())
     return Layer(
         "notify",
-        tuple(documents),
-        activate="\n".join(["set -e", *lines, "systemctl daemon-reload"]),
-        absent=(
-            *(() if site.notify else (RECEIVER,)),
-            *(path for path in _ALL if path not in wanted),
-        ),
-        units=tuple(timers),
+        (*documents, *job.documents(site, own)),
+        activate=f"set -e\n{job.stop(others)}{job.start(own)}",
+        absent=(*(path for path in _ALL if path not in wanted), *job.paths(others)),
+        units=job.timers(own),
     )
 
 
 def _drop_in(service: str) -> str:
     return f"{UNITS}/{service}.service.d/notify.conf"
-
-
-def _enabled(timer: str) -> str:
-    """The link that ``systemctl enable`` creates."""
-    return f"{UNITS}/timers.target.wants/{timer}"
 
 
 # Each service's description, the pause after a failure, and when it runs. Drift has a day to log in
@@ -80,46 +64,28 @@ WATCHERS = {
     DRIFT: ("Check that drift still reads this machine", "10min",
             "OnActiveSec=1d\nOnUnitActiveSec=6h\nRandomizedDelaySec=30min"),
     ALERTS: ("Send Prometheus' new alerts", "1min", "OnActiveSec=2min\nOnUnitActiveSec=2min"),
+    WORKERS: ("Send the workers' notifications", "10min", "OnActiveSec=5min\nOnUnitActiveSec=5min"),
 }  # fmt: skip
-_ALL = (
-    *(_drop_in(name) for name in (renewal.NAME, *_BACKUP)),
-    PROGRAM,
-    *(path for name in WATCHERS for path in (
-        program(name), _enabled(f"{name}.timer"),
-        f"{UNITS}/{name}.service", f"{UNITS}/{name}.timer",
-    )),
-)  # fmt: skip
 
-# Not OnFailure=: systemd starts that unit only after the last automatic restart, and these services
-# are restarted without a limit.
+
+def _watcher(name: str, command: str, what: str, again: str, when: str) -> Job:
+    return Job(name, what, command, when, limit="15min", again=again, oldest=timedelta(days=3))
+
+
+JOBS = {name: _watcher(name, program(name), *rest) for name, rest in WATCHERS.items()}
+_SERVICES = (renewal.NAME, serving.JOB.name, *_BACKUP, "homelab-volumes", *WATCHERS)
+_ALL = (RECEIVER, PROGRAM, *map(program, WATCHERS), *map(_drop_in, _SERVICES))
+
+# Not OnFailure=: systemd 252 starts that unit only after the last automatic restart, and these
+# services are restarted without a limit.
 DROP_IN = f"""
 [Service]
-ExecStopPost=-{PROGRAM} {{name}}
+# With the machine's own mounts, because a service may hide /etc/kubernetes from itself.
+ExecStopPost=-/usr/bin/nsenter --target 1 --mount {PROGRAM} {{name}}
 # an API or a receiver that does not answer takes more than the default of 90 seconds
 TimeoutStopSec=5min
 """
 
-SERVICE = f"""
-[Unit]
-Description={{what}}
-ConditionPathExists=/etc/kubernetes/admin.conf
-
-[Service]
-Type=oneshot
-ExecStart={{program}}
-ExecStopPost=-{PROGRAM} {{name}}
-TimeoutStopSec=5min
-Restart=on-failure
-RestartSec={{again}}
-"""
-
-TIMER = """
-[Unit]
-Description={what}
-
-[Timer]
-{when}
-
-[Install]
-WantedBy=timers.target
-"""
+# Released names, which programs of users may import.
+_ANY = _watcher("{name}", "{program}", "{what}", "{again}", "{when}")
+SERVICE, TIMER = _ANY.service + DROP_IN, _ANY.timer

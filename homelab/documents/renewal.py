@@ -3,13 +3,23 @@ defragments etcd."""
 
 from __future__ import annotations
 
+from dataclasses import replace
+from datetime import timedelta
+
+from homelab.documents import job
 from homelab.documents.document import Document, Layer
-from homelab.documents.text import enable_unit, header, unit
+from homelab.documents.text import header
 from homelab.site.model import Site
 
 SCRIPT = "/usr/local/lib/homelab/renew-certificates"
 NAME = "homelab-renewal"
 UNITS = f"/etc/systemd/system/{NAME}"
+# Its time is the end of the admin kubeconfig that a controller has copied last.
+KUBECONFIG_STAMP = f"{job.STAMPS}/kubeconfig.until"
+STAMP_KUBECONFIG = f"""\
+end=$(sed -n 's/^ *client-certificate-data: //p' /etc/kubernetes/admin.conf | base64 -d |
+	openssl x509 -noout -enddate) && mkdir -p {job.STAMPS} &&
+	touch -d "${{end#*=}}" {KUBECONFIG_STAMP}"""
 
 # etcd is defragmented if less than this share of its database is in use. Empty pages of a smaller
 # database than this number of bytes do not matter.
@@ -22,40 +32,27 @@ def renewal(site: Site, script: str, command: str) -> Layer:
     ``script``: shell that renews the certificates if one of them expires soon; ``command``: the
     command line that runs it as :data:`SCRIPT` (both by :mod:`deploys.kubernetes.renewal`).
     """
+    limit = f"{JOB.limit} {site.timings.gate_s}s"  # systemd adds them
     return Layer(
         name="renewal",
         documents=(
             Document(SCRIPT, f"#!/bin/sh\n{header(site, 'renewal')}{script}", mode=0o755),
-            Document(f"{UNITS}.service", unit(site, "renewal", SERVICE.format(command=command))),
-            Document(f"{UNITS}.timer", unit(site, "renewal", TIMER)),
+            *job.documents(site, [replace(JOB, command=command, limit=limit)]),
         ),
         check=f'sh -n "$STAGE"{SCRIPT}',
-        activate=f"set -e\n{enable_unit(f'{NAME}.timer')}systemctl restart {NAME}.timer",
-        units=(f"{NAME}.timer",),
+        activate=f"set -e\n{job.start([JOB])}",
+        units=job.timers([JOB]),
     )
 
 
-SERVICE = """
-[Unit]
-Description=Renew the certificates of this control plane before they expire, and defragment etcd
-ConditionPathExists=/etc/kubernetes/admin.conf
-
-[Service]
-Type=oneshot
-ExecStart={command}
-Restart=on-failure
-RestartSec=10min
-"""
-
-# Also after each boot: a cluster that was off for a year starts with expired certificates.
-TIMER = """
-[Unit]
-Description=Every night: certificates that expire soon, and etcd's empty pages
-
-[Timer]
-OnBootSec=1min
-OnCalendar=*-*-* 03:30
-
-[Install]
-WantedBy=timers.target
-"""
+JOB = job.Job(
+    NAME,
+    "Renew the certificates of this control plane before they expire, and defragment etcd",
+    "{command}",
+    # Also after each boot: a cluster that was off for a year starts with expired certificates.
+    "OnBootSec=1min\nOnCalendar=*-*-* 03:30",
+    limit="1h",
+    again="10min",
+    oldest=timedelta(days=3),
+)
+SERVICE, TIMER = JOB.service, JOB.timer

@@ -7,10 +7,12 @@ and openssl.
 from __future__ import annotations
 
 import json
+from datetime import timedelta
 
 from homelab import shell
+from homelab.documents import job
 from homelab.documents.document import Document, Layer
-from homelab.documents.text import enable_unit, header, unit
+from homelab.documents.text import header
 from homelab.site import derived
 from homelab.site.model import Machine, Site
 
@@ -31,12 +33,10 @@ def serving(site: Site, machine: Machine) -> Layer:
                 mode=0o755,
             ),
             Document(TABLE, names(site)),
-            Document(f"{UNITS}.service", unit(site, "serving", SERVICE)),
-            Document(f"{UNITS}.timer", unit(site, "serving", TIMER)),
+            *job.documents(site, [JOB]),
         ),
-        activate=f"set -e\n{enable_unit('homelab-serving-csrs.timer')}"
-        "systemctl restart homelab-serving-csrs.timer",
-        units=("homelab-serving-csrs.timer",),
+        activate=f"set -e\n{job.start([JOB])}",
+        units=job.timers([JOB]),
     )
 
 
@@ -46,32 +46,17 @@ def names(site: Site) -> str:
     return json.dumps(table, indent=2) + "\n"
 
 
-SERVICE = f"""
-[Unit]
-Description=Approve kubelets' serving certificates for their own names
-ConditionPathExists=/etc/kubernetes/admin.conf
-# A gate that waits for a certificate starts this service repeatedly. By default systemd refuses
-# more than five starts in ten seconds.
-StartLimitIntervalSec=0
-
-[Service]
-Type=oneshot
-ExecStart={SCRIPT}
-TimeoutStartSec=3min
-# without a network it fails, and would stay so until the timer's next run
-Restart=on-failure
-RestartSec=15s
-"""
-
-TIMER = """
-[Unit]
-Description=Every five minutes: kubelets' serving certificates
-
-[Timer]
-OnActiveSec=10s
-OnUnitActiveSec=5min
-AccuracySec=10s
-
-[Install]
-WantedBy=timers.target
-"""
+JOB = job.Job(
+    "homelab-serving-csrs",
+    "Approve kubelets' serving certificates for their own names",
+    SCRIPT,
+    "OnActiveSec=10s\nOnUnitActiveSec=5min\nAccuracySec=10s",
+    limit="3min",
+    again="15s",
+    oldest=timedelta(days=1),
+    tries=120,  # half an hour
+    # A gate that waits for a certificate starts this service repeatedly. By default systemd refuses
+    # more than five starts in ten seconds.
+    unit_lines=f"{job.ON_CONTROL_PLANE}\nStartLimitIntervalSec=0",
+)
+SERVICE, TIMER = JOB.service, JOB.timer

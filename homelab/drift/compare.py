@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 
 from yaml import YAMLError
 
@@ -23,6 +23,7 @@ from homelab.drift.areas import (
     host,
     images,
     interference,
+    jobs,
     keys,
     kubelet,
     layer_files,
@@ -59,6 +60,7 @@ MACHINES: tuple[OfMachine, ...] = (
     packages.findings,
     artefacts.findings,
     access.findings,
+    jobs.findings,
     keys.findings,
     modes.findings,
     packet_rules.findings,
@@ -87,12 +89,13 @@ CLUSTER: tuple[OfCluster, ...] = (
     pods.cluster_findings,
     secrets.cluster_findings,
     backup.cluster_findings,
+    certificates.cluster_findings,
     rbac.cluster_findings,
 )
 
 
-def compare(view: View) -> tuple[Finding, ...]:
-    """Every finding once, the most severe first."""
+def compare(view: View, subjects: Sequence[OfCluster] = ()) -> tuple[Finding, ...]:
+    """Every finding once, the most severe first. ``subjects``: comparisons of higher layers."""
     found: list[Finding] = []
     for observed in view.machines:
         if observed.silent:
@@ -100,7 +103,7 @@ def compare(view: View) -> tuple[Finding, ...]:
             continue
         own = [f for area in MACHINES for f in _run(area, observed.name, view, observed)]
         found += [finding for finding in own if not _explained(finding, own)]
-    for of_cluster in CLUSTER:
+    for of_cluster in (*CLUSTER, *subjects):
         found += _run(of_cluster, CLUSTER_NAME, view)
     return sorted_findings(add_causes(upgrade.summarise(view, found)))
 

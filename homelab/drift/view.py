@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, TypeVar
 
 from homelab.artefacts.artefact import Artefact
 from homelab.documents.document import Layer
+from homelab.documents.job import Job
 from homelab.preflight.survey import Survey
 from homelab.site import derived
 from homelab.site.model import Machine, Site
@@ -30,6 +31,7 @@ if TYPE_CHECKING:
     from facts.hardware import Hardware
     from facts.images import ImageList
     from facts.interference import Interference
+    from facts.jobs import Stamps
     from facts.kernel import Kernel
     from facts.keys import KeyFiles
     from facts.kubeadm_state import KubeadmState
@@ -48,6 +50,7 @@ if TYPE_CHECKING:
     from facts.static_pods import StaticPods
     from facts.stored import StoredSecrets
     from facts.time_sync import TimeSync
+    from facts.volume_ages import Ages
     from facts.vrrp import VrrpState
 
 
@@ -92,6 +95,9 @@ class Facts:
     addon_manifests: AddonList | None = None
     modes: ModeList | None = None
     packet_rules: Ruleset | None = None
+    jobs: Stamps | None = None
+    volumes: Ages | None = None
+    snapshots: Ages | None = None  # of volumes
 
     def parts(self) -> Mapping[str, object]:
         """The facts that are not None, by name."""
@@ -120,6 +126,7 @@ class Observed:
     packages: tuple[str, ...] = ()
     artefacts: tuple[tuple[Artefact, str], ...] = ()
     admin_keys: frozenset[str] | None = None
+    jobs: tuple[Job, ...] = ()
 
     @property
     def name(self) -> str:
@@ -141,6 +148,7 @@ class View:
     images: Mapping[str, str] = field(default_factory=lambda: MappingProxyType({}))
     unread: Mapping[str, str] = field(default_factory=lambda: MappingProxyType({}))
     switch: ObservedSwitch | None = None
+    kubeconfig_until: datetime | None = None  # of the controller's copy, if drift can read it
 
     def machine(self, name: str) -> Observed:
         """The machine called ``name``. Raises KeyError if the site does not have it."""

@@ -155,3 +155,21 @@ def test_a_wrong_window_is_refused(tmp_path: Path) -> None:
     assert ran.code == 1
     assert "--data window=2-5: write it as 02:00-05:00. Nothing was changed" in ran.err
     assert ran.steps == []
+
+
+def test_backups_pause_for_the_whole_turn(tmp_path, monkeypatch):
+    site = tmp_path / "site.py"
+    backup = "backup=Backup(repository='rest:https://nas.home.arpa/lab', volumes=True)"
+    text = SITE.replace("notify={notify!r}", backup).replace("import ", "import Backup, ")
+    site.write_text(text.format(lab=str(plans.FILES["lab"])))
+    monkeypatch.setitem(plans.FILES, "lab", site)
+    ran = patch(tmp_path, {"w1": OPENSSL})
+    assert ran.code == 0, ran.err
+    assert ran.changes[0] == ("Patch: w1, backups end and pause", ["w1"])
+    assert ran.changes[-1] == ("Patch: w1, backups go on", ["w1"])
+
+
+def test_an_old_kubeconfig_is_replaced_also_without_updates(tmp_path):
+    (tmp_path / ".homelab/lab").mkdir(parents=True)
+    (tmp_path / ".homelab/lab/admin.conf").write_text("of last year\n")
+    assert patch(tmp_path, {}).changes == [("Patch: admin kubeconfig on this controller", ["cp1"])]

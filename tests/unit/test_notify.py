@@ -19,6 +19,7 @@ from homelab.documents.notify import PROGRAM, RECEIVER
 from homelab.notify import send
 from homelab.site.rules.notify import notify as notify_rule
 from homelab.site.rules.notify import read_receiver
+from tests.unit.deploys.test_deploys_renewal import programs
 from tests.unit.documents.document_sites import lab
 from tests.unit.message_receiver import TOKEN, Receiver, receiving, write_options
 
@@ -75,15 +76,15 @@ def test_a_mail_has_a_subject(tmp_path: Path) -> None:
     assert body.decode().strip() == "Why: ä"
 
 
-def report(options: Path, result: str) -> subprocess.CompletedProcess[str]:
+def report(options: Path, result: str, **more: str) -> subprocess.CompletedProcess[str]:
     """The program of a control plane on this machine, where no API answers."""
     site = lab(notify=str(options))
     (program,) = (d for d in notify_layer(site, site.machines[0]).documents if d.path == PROGRAM)
     script = program.text.replace(RECEIVER, str(options)).replace("/run/", f"{options.parent}/")
     return subprocess.run(
         ["sh", "-c", script, "notify", "homelab-backup"],
-        env={"PATH": "/usr/bin:/bin", "SERVICE_RESULT": result}, text=True, capture_output=True,
-        timeout=100, check=False,
+        env={"PATH": f"{options.parent}:/usr/bin:/bin", "SERVICE_RESULT": result, **more},
+        text=True, capture_output=True, timeout=100, check=False,
     )  # fmt: skip
 
 
@@ -161,3 +162,15 @@ def test_check_refuses_a_file_that_cannot_work(tmp_path, line, problem) -> None:
     (fault,) = notify_rule(lab(notify=str(write_options(tmp_path, line))))
     assert problem in str(fault)
     assert TOKEN not in fault.problem + fault.fix
+
+
+@pytest.mark.parametrize(
+    ("result", "status", "restarts", "sent"),
+    [("exit-code", "1", 0, 0), ("exit-code", "1", 1, 1), ("exit-code", "75", 0, 1),
+     ("timeout", "TERM", 0, 1), ("signal", "KILL", 0, 1), ("oom-kill", "1", 0, 1),
+     ("signal", "TERM", 0, 0)],
+)  # fmt: skip
+def test_which_failures_wait_for_another_try(options, receiver, result, status, restarts, sent):
+    programs(options.parent, systemctl=f"echo {restarts}")
+    report(options, result, EXIT_STATUS=status, NOTIFY_AFTER="2", NOTIFY_SHARED="0")
+    assert len(receiver.got) == sent

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import timedelta
 
+from homelab.drift.areas.jobs import describe_age
 from homelab.drift.finding import CLUSTER, Finding
 from homelab.drift.view import View
 
@@ -16,8 +17,5 @@ def cluster_findings(view: View) -> Iterator[Finding]:
     read = view.cluster_fact(lambda facts: facts.backup)
     if read is None or read.unread or (read.newest and abs(view.now - read.newest) <= OLDEST):
         return
-    age = "none"
-    if read.newest:
-        hours = (view.now - read.newest) // timedelta(hours=1)
-        age = f"{hours} hours old" if hours > 0 else f"dated {-hours} hours ahead"
+    age = describe_age(view.now, read.newest)
     yield Finding("backup.old", CLUSTER, "newest", "at most 24 hours old", age)

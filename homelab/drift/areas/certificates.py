@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
+from datetime import timedelta
 from typing import TYPE_CHECKING
 
 from homelab.documents.kubeadm_config import cert_sans
-from homelab.drift.finding import Finding
+from homelab.documents.renewal import KUBECONFIG_STAMP
+from homelab.drift.finding import CLUSTER, Finding
 from homelab.drift.view import Observed, View
 from homelab.site import derived
 
@@ -47,6 +49,20 @@ def findings(view: View, observed: Observed) -> Iterator[Finding]:
         yield from _issuer(observed, certificate)
         if certificate.path == f"{PKI}/apiserver.crt":
             yield from _names(view, observed, certificate)
+
+
+def cluster_findings(view: View) -> Iterator[Finding]:
+    """The controller's admin kubeconfig, which no timer renews.
+
+    Drift's own timer can't read that file, so the control planes keep a stamp of the last copy.
+    """
+    end, name = view.kubeconfig_until, KUBECONFIG_STAMP.rpartition("/")[2]
+    stamps = [plane.facts.jobs.times if plane.facts.jobs else None for plane in view.planes]
+    if end is None and None not in stamps:
+        end = max((times[name] for times in stamps if times and name in times), default=None)
+    if end and end - view.now <= timedelta(days=DAYS[-1]):
+        yield Finding("certificate.controller", CLUSTER, "admin kubeconfig",
+                      f"more than {DAYS[-1]} days", f"valid until {end:%Y-%m-%d}")  # fmt: skip
 
 
 def _subject(certificate: Certificate) -> str:

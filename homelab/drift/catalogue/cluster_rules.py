@@ -17,6 +17,8 @@ CLEAR_ALARM = ("cd /etc/kubernetes/pki/etcd; e() {{ etcdctl --cacert=ca.crt --ce
 RENEW = "on {machine}: systemctl restart homelab-renewal"
 SIGN_AGAIN = ("on {machine}: rm -f {pair}.crt {pair}.key; kubeadm init phase certs {certificate} "
               f"--config {KUBEADM}")  # fmt: skip
+RUN_JOB = ("find out why on {machine}: `journalctl -u {subject}`; then `systemctl restart "
+           "{subject}`")  # fmt: skip
 RESTART_KUBELET = "on {machine}: systemctl restart kubelet"
 
 # Any pod may give its processes and containers the names of the control plane's.
@@ -39,6 +41,9 @@ RULES = {
                                       "homelab-renewal"),
     "certificate.worker": Rule("certificates", C, "API servers refuse a kubelet with this "
                                "certificate", f"run {CLUSTER}"),
+    "certificate.controller": Rule("certificates", H, "kubectl, wake and the health check fail on "
+                                   "the controller when its kubeconfig expires",
+                                   f"run {CLUSTER} on the controller", CLUSTER),
     "certificate.missing": Rule("certificates", H, "a component cannot start without this file",
                                 SIGN_AGAIN),
     "certificate.sans": Rule("certificates", H, "clients refuse names that the certificate does "
@@ -109,6 +114,16 @@ RULES = {
                            f"`crictl stop $(crictl ps -q {OF_POD}kube-apiserver-{{machine}})`"),
     "backup.old": Rule("backup", H, "what has changed since then is lost if the cluster is lost",
                        "find out why on the control planes: `journalctl -u homelab-backup`"),
+    "backup.claim-old": Rule("backup", H, "newer data of this claim is lost if its disk is lost",
+                             "find out why on {machine}: `journalctl -u homelab-volumes`; then "
+                             "`systemctl restart homelab-volumes`"),
+    "backup.claim-empty": Rule("backup", C, "the application runs without the data that its backup "
+                               "has", "restore it with deploys/restore_volumes.py; to go on "
+                               "without that data, run `/usr/local/lib/homelab/volumes accept "
+                               "{subject}` on {machine}"),
+    # timers
+    "job.failed": Rule("host", H, "the last run of this timer's service has failed", RUN_JOB),
+    "job.old": Rule("host", H, "this timer's service has not done its work for too long", RUN_JOB),
     # etcd
     "etcd.member-missing": Rule("etcd", C, "if one more member fails, etcd may lose its quorum",
                                 f"run {CLUSTER}", CLUSTER),

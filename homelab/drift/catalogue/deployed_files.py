@@ -46,8 +46,9 @@ LAYERS = {
     "renewal": Kind("certificates", H, "without renewal, the cluster's certificates expire after a "
                     "year"),
     "backup": Kind("backup", H, "without these files, the cluster is not backed up"),
+    "backup-programs": Kind("backup", H, "these programs make, test and restore the backups"),
     "volumes": Kind("backup", H, "without these files, the applications' data is not backed up"),
-    "notify": Kind("host", M, "without these files, a control plane reports no failed backup or "
+    "notify": Kind("host", M, "without these files, a machine reports no failed backup or "
                    "renewal"),
     "worker": Kind("kubelet", M, "the deploy generates kubelet's configuration from these files",
                    "kubelet; pods keep running"),

@@ -52,3 +52,9 @@ def test_a_server_that_does_not_answer_is_not_taken_for_one_without_alerts(tmp_p
     assert done.returncode == 1
     assert refused in done.stderr
     assert compare(file, refused, answer("w1")).stdout == "\n"
+
+
+def test_pending_is_neither_new_nor_over(tmp_path):
+    file, pending = tmp_path / "alerts.json", answer("w1").replace("firing", "pending")
+    said = [compare(file, one).stdout for one in (pending, answer("w1")) * 2 + (answer(),)]
+    assert said == ["\n", "w1 is not ready\n", "\n", "\n", "over: w1 is not ready\n"]

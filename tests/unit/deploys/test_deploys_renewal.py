@@ -153,3 +153,13 @@ def test_etcd_is_defragmented_if_most_of_its_file_is_empty(sandbox: Sandbox) -> 
     wait_until(lambda: machine.sh(f"{write}\n{fragmented}").code == 0, "most pages are free")
     assert machine.does(f"{script}defragment").startswith("Finished defragmenting")
     wait_until(lambda: machine.sh(fragmented).code == 1, "etcd reports the new size")
+
+
+def test_a_failed_defragmentation_fails_after_the_machine_is_back(tmp_path, monkeypatch):
+    monkeypatch.setattr("operations.gate.wait_script", lambda *_: ":")
+    calls, size = 'echo "$*" >>$0.calls', "echo etcd_mvcc_db_total_size_in_bytes 1e9"
+    programs(tmp_path, kubectl=calls, systemctl=calls, etcdctl="exit 1", curl=size, socat=":")
+    site = lab()
+    done = run(tmp_path, 200, site=site.replace(machines=(site.machines[0], site.machines[3])))
+    assert done.returncode == 75
+    assert "start keepalived" in (tmp_path / "systemctl.calls").read_text()

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 from pathlib import Path
 
+from deploys.jobs import machine_jobs
 from deploys.kubernetes.notify import notify_layer
+from homelab.documents import job
 from homelab.documents.document import Layer
-from homelab.documents.notify import DRIFT, PROGRAM, RECEIVER, UNITS, WATCHERS, program
+from homelab.documents.notify import DRIFT, PROGRAM, RECEIVER, UNITS
 from homelab.site.model import Backup, Platform, Site
 from tests.unit.documents.document_sites import READER, lab, tool
 
@@ -18,28 +21,23 @@ def layer(site: Site) -> Layer:
 
 def site() -> Site:
     """A site with everything that can be reported."""
-    backup = Backup(repository="sftp:backup@nas:/srv", ssh_key="/key")
+    backup = Backup(repository="sftp:backup@nas:/srv", ssh_key="/key", volumes=True)
     return lab(notify="/receiver", backup=backup, reader=READER, platform=Platform())
 
 
 def test_systemd_accepts_the_units(tmp_path: Path) -> None:
-    for document in layer(site()).documents:
+    jobs = machine_jobs(site(), site().machines[0])
+    for document in (*layer(site()).documents, *job.documents(site(), jobs)):
         if document.path.startswith(UNITS):
             file = tmp_path / document.path.removeprefix(f"{UNITS}/")
             file.parent.mkdir(exist_ok=True)
-            text = document.text
-            for path in (PROGRAM, *map(program, WATCHERS)):
-                text = text.replace(path, "/bin/true")
-            file.write_text(text)
-    service = "[Service]\nType=oneshot\nExecStart=/bin/true\n"
-    changed = [folder.with_suffix("") for folder in tmp_path.glob("*.d")]
-    assert len(changed) == 3
-    for file in changed:
-        file.write_text(service)
-    units = [
-        *changed,
-        *(tmp_path / f"{n}.{kind}" for n in WATCHERS for kind in ("service", "timer")),
-    ]
+            file.write_text(re.sub(r"/usr/local/\S+|{command}", "/bin/true", document.text))
+    services = sorted(tmp_path.glob("*.service"))
+    assert len(services) == 8
+    for file in services:
+        assert re.search(r"\nTimeoutStartSec=\d.*\nRestart=on-failure\n", file.read_text())
+        assert Path(f"{file}.d/notify.conf").exists()
+    units = [*services, *tmp_path.glob("*.timer")]
     done = subprocess.run(
         [tool("systemd-analyze"), "verify", "--man=no", *map(str, units)],
         env={"SYSTEMD_UNIT_PATH": f"{tmp_path}:", "LC_ALL": "C"},
@@ -64,3 +62,10 @@ def test_only_a_timer_that_nobody_needs_is_disabled() -> None:
     enabled = f"{UNITS}/timers.target.wants/{DRIFT}.timer"
     assert enabled not in layer(site()).absent
     assert enabled in layer(site().replace(reader=None)).absent
+
+
+def test_a_worker_reports_its_backup_without_the_receiver():
+    texts = {d.path: d.text for d in notify_layer(site(), site().machines[3]).documents}
+    assert set(texts) == {PROGRAM, f"{UNITS}/homelab-volumes.service.d/notify.conf"}
+    assert RECEIVER not in texts[PROGRAM]
+    assert not notify_layer(site().replace(backup=None), site().machines[3]).documents

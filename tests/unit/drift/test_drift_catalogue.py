@@ -19,6 +19,7 @@ from tests.e2e.support.drifts.drift import PRINTED, printed_command
 
 REPO = Path(__file__).resolve().parents[3]
 CODE = [REPO / "homelab/drift/baseline.py", *sorted((REPO / "homelab/drift/areas").glob("*.py"))]
+CODE += sorted(REPO.glob("deploys/*/drift.py"))
 NAMES = {
     match for file in CODE for match in re.findall(r'"([a-z-]+\.[a-z0-9-]+)"', file.read_text())
 }

@@ -22,6 +22,7 @@ from facts.haproxy import HAProxy
 from facts.hardware import Sensors
 from facts.images import RuntimeImages
 from facts.interference import InterferenceState
+from facts.jobs import JobStamps
 from facts.kernel import KernelState
 from facts.keys import PrivateKeys
 from facts.kubeadm_state import Kubeadm
@@ -42,6 +43,7 @@ from facts.static_pods import StaticPodState
 from facts.stored import Stored
 from facts.time_sync import Clock
 from facts.updates import PendingUpdates
+from facts.volume_ages import VolumeAges
 from facts.vrrp import Vrrp
 
 FOLDER = Path(__file__).parent / "captures"
@@ -56,6 +58,8 @@ CAPTURES: dict[type[FactBase[Any]], tuple[str, ...]] = {
     Stored: ("stored-",),
     AptState: ("apt-",),
     Backups: ("backup-",),
+    JobStamps: ("jobs-",),
+    VolumeAges: ("volume-ages-",),
     Bonds: ("bonds-",),
     Certificates: ("certificates-",),
     Etcd: ("etcd-",),

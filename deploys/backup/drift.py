@@ -1,0 +1,40 @@
+"""Each claim has a young backup in the repository, from which a restore would take its data."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from datetime import datetime
+
+from deploys.backup.timers import VOLUMES
+from facts.volume_ages import Dated
+from homelab.drift.areas.jobs import HOUR, describe_age
+from homelab.drift.finding import Finding
+from homelab.drift.view import View
+
+
+def findings(view: View) -> Iterator[Finding]:
+    """Folders and snapshots that could not be read are reported as unknown, and not here."""
+    snapshots = view.cluster_fact(lambda facts: facts.snapshots.items if facts.snapshots else None)
+    for observed in view.machines:
+        read = observed.facts.volumes
+        for folder in (read.items or ()) if read else ():
+            if not folder.good:
+                actual = "a new or emptied folder"
+                yield Finding("backup.claim-empty", observed.name, folder.claim, "its data", actual)
+            elif snapshots is not None:
+                yield from _too_old(view.now, observed.name, folder, snapshots)
+
+
+def _too_old(
+    now: datetime, machine: str, folder: Dated, snapshots: Sequence[Dated]
+) -> Iterator[Finding]:
+    """A folder that is new, or was just restored, has time until its first night is over."""
+    times = [
+        snapshot.time
+        for snapshot in snapshots
+        if snapshot.good and (snapshot.machine, snapshot.folder) == (machine, folder.folder)
+    ]
+    if all(abs(now - time) > VOLUMES.oldest for time in (folder.time, *times)):
+        wanted = f"a backup at most {VOLUMES.oldest // HOUR} hours old"
+        actual = describe_age(now, max(times, default=None))
+        yield Finding("backup.claim-old", machine, folder.claim, wanted, actual)
