@@ -2,65 +2,277 @@
 
 from __future__ import annotations
 
+import os
 import shutil
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
 
 import pytest
 
-from homelab.documents.volumes import FOLDER, PROGRAM, RESTIC, VOLUMES, volumes
-from homelab.site import Backup
-from tests.built.programs import install_programs, real_program
-from tests.unit.documents.document_sites import lab
-from tests.unit.operations.sandbox import Machine, Sandbox
+from deploys.backup.programs import volume_backup, volume_reader, volume_records, volume_restore
+from tests.unit.backup.repositories import install, machine
+from tests.unit.backup.volume_machine import CLAIM, NAME, RESTORE, TAG, Worker, content
 
-CLAIM, NAME = "photos/data", "pvc-1_photos_data"
-FILE = f"{VOLUMES}/{NAME}/file"
-RESTORE = f"{PROGRAM} restore {NAME} {CLAIM} w1"
+OLD = {"file": "old"}
+# At any moment, the two files differ by at most 1. Writes through mmap change no time.
+COUNTER = """
+import itertools, mmap, time
+files = [open(name, "r+b") for name in "az"]
+maps = [mmap.mmap(file.fileno(), 0) for file in files]
+for number in itertools.count(1):
+    for one in maps:
+        one[:8] = b"%08d" % number
+    time.sleep(0.002)
+"""
 
 
 @pytest.fixture
-def worker(sandbox: Sandbox) -> Machine:
-    """A machine with one volume and its backup."""
-    backup = Backup(repository="sftp:backup@nas:/srv/backup", ssh_key="/nowhere", volumes=True)
-    site = lab(backup=backup)
-    machine = sandbox.machine("w1")
-    (machine.root / "opt").mkdir()
-    shutil.copy(real_program("restic"), machine.root / "opt")
-    machine.program("restic", '#!/bin/sh\nexec /opt/restic "$@"\n')
-    machine.does("mkdir /usr/local/lib")
-    install_programs(machine, volumes(site, site.machines[-1]))
-    machine.write(f"{FOLDER}/restic.env", "RESTIC_PASSWORD=hunter2\n", 0o600)
-    machine.does(f"{RESTIC} init")
-    machine.write(FILE, "old")
-    machine.does(PROGRAM)
-    return machine
+def blank(tmp_path) -> Worker:
+    """A machine with one volume, and no backup."""
+    worker = Worker(machine(tmp_path, "w1"))
+    worker.write(OLD)
+    return worker
 
 
-def test_a_restore_keeps_the_data_that_it_replaces(worker: Machine) -> None:
-    worker.write(FILE, "new")
-    worker.does(f"{RESTORE} 9999-12-31")
-    assert worker.read(FILE) == "old"
-    found = worker.does(f"{RESTIC} dump --tag replaced/{CLAIM} latest /{NAME}/file")
-    assert found == "new"
+@pytest.fixture
+def worker(blank) -> Worker:
+    blank.does()
+    return blank
 
 
-def test_an_older_copy_on_another_machine_is_not_restored(worker: Machine) -> None:
-    """Its backup is newer: the machine was off when the volume moved, and is back."""
-    worker.write(FILE, "stale")
-    worker.does(f"cd {VOLUMES}; {RESTIC} backup --host w2 --tag {CLAIM} {NAME}")
-    worker.does(f"{RESTORE} 9999-12-31")
-    assert worker.read(FILE) == "old"
+@pytest.fixture
+def pod(blank):
+    blank.write(dict.fromkeys("az", "0" * 8))
+    with subprocess.Popen([sys.executable, "-c", COUNTER], cwd=blank.folder) as process:
+        try:
+            blank.pod(process.pid)
+            until(lambda: int(content(blank.folder)["z"]))
+            yield process
+        finally:
+            process.kill()
 
 
-def test_without_the_repository_nothing_is_deleted(worker: Machine) -> None:
-    worker.does("mv /srv/backup /srv/away")
-    assert worker.sh(f"{RESTORE} 9999-12-31").code != 0
-    assert worker.sh(PROGRAM).code != 0
-    assert worker.read(FILE) == "old"
+def until(condition) -> None:
+    deadline = time.monotonic() + 60
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.002)
 
 
-def test_a_volume_without_a_backup_stays_as_it_is(worker: Machine) -> None:
-    assert "its volume stays as it is" in worker.does(f"{RESTORE} 2020-01-01")
-    assert worker.read(FILE) == "old"
+def is_stopped(process) -> bool:
+    return ") T " in Path(f"/proc/{process.pid}/stat").read_text()
+
+
+def released_backup(worker, *options, host="w1") -> None:
+    """The command of 33e5448."""
+    worker.restic("backup", "--exclude-caches", "--host", host, "--tag", CLAIM, *options, NAME)
+
+
+def damage_largest_pack(worker) -> None:
+    packs = Path(worker.settings.volumes_repository.address).glob("data/*/*")
+    pack = max(packs, key=lambda path: path.stat().st_size)
+    data = bytearray(pack.read_bytes())
+    data[len(data) // 2] ^= 1
+    pack.chmod(0o600)
+    pack.write_bytes(data)
+
+
+def while_reading(monkeypatch, act) -> None:
+    read = volume_reader.Reader.read
+
+    def both(reader, seconds=None):
+        act(reader)
+        return read(reader, seconds)
+
+    monkeypatch.setattr(volume_reader.Reader, "read", both)
+
+
+def test_a_restore_keeps_the_data_that_it_replaces(worker):
+    worker.write({"file": "newer"})
+    (plan,) = worker.asks("plan", "9999-12-31", NAME, CLAIM, "w1")
+    assert (plan["snapshot"]["bytes"], plan["present_bytes"], plan["problem"]) == (3, 5, "")
+    worker.does(*RESTORE, "--snapshot", plan["snapshot"]["id"])
+    assert content(worker.folder) == OLD
+    assert worker.restic("dump", "--tag", f"replaced/{CLAIM}", "latest", f"/{NAME}/file") == "newer"
+    assert worker.asks("folders")[0]["kept"] == []
+
+
+@pytest.mark.parametrize("back_up", [released_backup, Worker.does])
+def test_owners_modes_and_links_come_back(blank, back_up):
+    def look():
+        found = {path: path.lstat() for path in (blank.folder, *blank.folder.rglob("*"))}
+        return {
+            p: (s.st_uid, s.st_gid, s.st_mode, s.st_nlink, s.st_mtime) for p, s in found.items()
+        }
+
+    blank.write({"db/a b\n": "rows"})
+    (blank.folder / "soft").symlink_to("/nowhere")
+    (blank.folder / "hard").hardlink_to(blank.folder / "file")
+    for path in (blank.folder, blank.folder / "db", blank.folder / "file"):
+        if not os.geteuid():
+            os.chown(path, 26, 27)
+        path.chmod(0o2770)
+    before = look()
+    back_up(blank)
+    shutil.rmtree(blank.settings.volumes)
+    blank.does(*RESTORE)
+    assert look() == before
+    assert (blank.folder / "soft").readlink() == Path("/nowhere")
+
+
+def test_folders_that_are_left_out_survive(blank):
+    for name in ("films", "x/$HOME [a]\\ ", "*"):
+        blank.write({f"{name}/CACHEDIR.TAG": TAG, f"{name}/sub/a.mkv": "film"})
+    blank.write({"other/CACHEDIR.TAG": "no signature", "other/b": "text"})
+    os.mkfifo(blank.folder / "CACHEDIR.TAG")
+    blank.does()
+    assert "a.mkv" not in blank.restic("ls", "latest")
+    blank.write({"later/on/CACHEDIR.TAG": TAG, "later/on/a.mkv": "film"})
+    before = content(blank.folder)
+    blank.write({"file": "new", "later/junk": "new"})
+    blank.does(*RESTORE)
+    assert content(blank.folder) == before
+    assert "a.mkv" not in blank.restic("ls", "latest")
+
+
+def test_a_new_tag_neither_hides_the_backup_nor_leads_through_a_link(blank, tmp_path):
+    (outside := tmp_path / "outside").mkdir()
+    (blank.folder / "way").symlink_to(outside)
+    blank.does()
+    (blank.folder / "way").unlink()
+    blank.write({"CACHEDIR.TAG": TAG, "file": "new", "way/a": "film"})
+    blank.does(*RESTORE)
+    assert (content(blank.folder)["file"], content(outside)) == ("old", {})
+    assert blank.restic("dump", "latest", f"/{NAME}/way/a") == "film"
+
+
+def test_a_damaged_pack_costs_no_data_and_fails_the_drill(worker):
+    first = worker.asks("list")[0]["id"]
+    worker.write(new := {"file": os.urandom(20_000).hex()})
+    worker.does()
+    assert CLAIM in worker.does("drill")
+    damage_largest_pack(worker)
+    assert (worker.run("drill"), worker.run(*RESTORE)) == (1, 1)
+    assert content(worker.folder) == new
+    assert "stays in" in worker.does(*RESTORE, "--snapshot", first)
+    (kept,) = worker.asks("folders")[0]["kept"]
+    assert (content(worker.folder), content(Path(kept)), worker.run()) == (OLD, new, 1)
+
+
+def test_a_stale_a_future_an_in_use_and_an_empty_snapshot_are_not_restored(worker):
+    worker.write({"file": "wrong"})
+    released_backup(worker, host="w2")
+    released_backup(worker, "--time", "2099-01-01 00:00:00")
+    released_backup(worker, "--tag", "in-use")
+    (worker.folder / "file").unlink()
+    released_backup(worker)
+    worker.does(*RESTORE)
+    assert content(worker.folder) == OLD
+    worker.does(*RESTORE, "--in-use")
+    assert content(worker.folder) == {"file": "wrong"}
+
+
+def test_without_backup_room_or_repository_nothing_changes(worker, monkeypatch, tmp_path):
+    worker.write({"file": "new"})
+    assert (worker.run(*RESTORE[:-1], "2020-01-01"), "has no backup" in worker.said) == (1, True)
+    monkeypatch.setattr(volume_restore, "SPARE", 10**18)
+    assert (worker.run(*RESTORE), "no room" in worker.said) == (1, True)
+    shutil.rmtree(tmp_path / "nas")
+    assert (worker.run(*RESTORE), worker.run(), worker.run("drill")) == (1, 1, 1)
+    assert content(worker.folder) == {"file": "new"}
+
+
+@pytest.mark.parametrize("back_up", [released_backup, Worker.does])
+def test_a_volume_that_began_anew_does_not_replace_the_backup(blank, back_up):
+    back_up(blank)
+    shutil.rmtree(blank.settings.volumes)
+    blank.write({"file": "initialised"})
+    assert (blank.run(), f"volumes accept {CLAIM}" in blank.said) == (75, True)
+    blank.does(*RESTORE)
+    assert content(blank.folder) == OLD
+    blank.does()
+
+
+def test_a_volume_of_the_release_goes_on_and_is_thinned(blank):
+    released_backup(blank)
+    assert CLAIM in blank.does("--first")
+    assert blank.does("--first") == ""
+    for when in ("01 01", "01 02", "02 01", "03 01"):
+        released_backup(blank, "--time", f"2020-01-{when}:00:00")
+    blank.does("thin")
+    assert blank.kinds() == ["consistent"] * 5
+
+
+def test_a_file_that_holds_the_place_is_skipped_and_replaced(worker):
+    shutil.rmtree(worker.folder)
+    worker.folder.write_text("held")
+    assert "awaits its restore" in worker.does()
+    worker.does(*RESTORE)
+    assert content(worker.folder) == OLD
+
+
+def test_a_busy_volume_is_copied_ahead_and_then_at_rest(blank, pod, monkeypatch):
+    seen = []
+    monkeypatch.setattr(volume_backup, "_seconds", lambda _: 20)
+    while_reading(monkeypatch, lambda _: seen.append((is_stopped(pod), content(blank.folder))))
+    blank.does()
+    assert [stopped for stopped, _ in seen] == [False, True]
+    assert (blank.kinds(), is_stopped(pod)) == (["in-use", "consistent"], False)
+    for name in "az":
+        assert blank.restic("dump", "latest", f"/{NAME}/{name}") == seen[1][1][name]
+
+
+def test_pods_go_on_if_restic_hangs_and_the_backup_tries_again(blank, pod, monkeypatch):
+    seen = []
+
+    def hang_once(reader):
+        if not seen:
+            reader.process.send_signal(signal.SIGSTOP)
+        seen.append(is_stopped(pod))
+
+    monkeypatch.setattr(volume_backup, "SHORT_S", 1)
+    while_reading(monkeypatch, hang_once)
+    blank.does()
+    assert (seen, blank.kinds()) == ([True, False, True], ["in-use", "consistent"])
+
+
+def test_a_snapshot_during_which_something_wrote_does_not_count(blank, monkeypatch):
+    while_reading(monkeypatch, lambda _: blank.write(OLD))
+    assert (blank.run(), set(blank.kinds()), blank.run(*RESTORE)) == (1, {"in-use"}, 1)
+
+
+@pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM])
+def test_pods_go_on_after_a_kill(blank, pod, tmp_path, number):
+    program = install(blank.settings, tmp_path / "commands") / "volumes"
+    with subprocess.Popen([program], start_new_session=True) as backup:
+        until(lambda: is_stopped(pod))
+        os.killpg(backup.pid, number)
+    until(lambda: not is_stopped(pod))
+    blank.does()
+
+
+def test_a_backup_waits_for_a_restore(blank, tmp_path):
+    program = install(blank.settings, tmp_path / "commands") / "volumes"
+    with volume_records.locked(blank.settings):
+        backup = subprocess.Popen([program])
+        until(lambda: f"-> FLOCK  ADVISORY  WRITE {backup.pid} " in Path("/proc/locks").read_text())
+    assert backup.wait() == 0
+
+
+def test_restic_cannot_read_through_a_link_in_the_volume(blank, monkeypatch, tmp_path):
+    def look(reader):
+        view = Path(f"/proc/{reader.process.pid}/cwd/{NAME}")
+        seen.append(((view / "file").exists(), (view / "swapped/secret").exists()))
+
+    seen = []
+    (tmp_path / "secret").write_text("password")
+    (blank.folder / "swapped").symlink_to(tmp_path)
+    while_reading(monkeypatch, look)
+    blank.does()
+    assert seen == [(True, False)]
 
 
 @pytest.mark.parametrize(
@@ -68,13 +280,11 @@ def test_a_volume_without_a_backup_stays_as_it_is(worker: Machine) -> None:
     [
         (NAME, "/data", True),
         (f"{NAME}/sub", "/data", True),
-        ("pvc-2_friends_own", f"{VOLUMES}/{NAME}", False),
+        ("pvc-2_friends_own", f"/var/lib/local-path/{NAME}", False),
+        ("pvc-2_friends_own", f"/a\r/{NAME}", False),
         (f"pvc-2_friends_own/{NAME}", "/data", False),
     ],
 )
 def test_a_pod_does_not_count_as_a_user_of_a_volume_by_naming_it(worker, source, target, uses):
-    worker.write("/run/proc/7/cgroup", "0::/kubepods.slice/one\n")
-    worker.write("/run/proc/7/mountinfo", f"9 8 8:1 {VOLUMES}/{source} {target} rw - ext4 sda rw\n")
-    worker.does(f"sed -i 's#/proc/#/pids/#g' {PROGRAM}; ln -s /run/proc /pids")
-    said = worker.sh(f"{RESTORE} 9999-12-31")
-    assert (said.code, "pods still use" in said.err) == (int(uses), uses)
+    worker.pod(2**30, source, target)
+    assert (worker.run(*RESTORE), "pods still use" in worker.said) == (int(uses), uses)

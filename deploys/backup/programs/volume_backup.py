@@ -1,0 +1,149 @@
+"""Back up one volume: most of it while its pods run, the rest while they stand still.
+
+So the snapshot is like the disk after a power cut, from which a database recovers.
+"""
+
+from __future__ import annotations
+
+import os
+import time
+from contextlib import suppress
+
+from . import Failure, volume_reader
+from . import volume_files as files
+from . import volume_pods as pods
+from .restic import Restic, TooSlow
+from .settings import Settings
+from .volume_reader import Incomplete
+from .volume_records import Record, Volume
+from .volume_repository import size_of, when_unlocked
+from .volume_snapshots import ANEW, CONSISTENT, IN_USE, copies
+
+SHORT_S = 4  # Valkey's Sentinel replaces a server that is silent for 5 s
+LONGEST_S = 600
+DIRTY_S = 3600  # by then a mapped page is on the disk, and its next change sets the mtime
+TICK_S = 0.02  # the clock of files is up to one tick of the kernel late
+
+
+def back_up(settings: Settings, restic: Restic, volume: Volume) -> Record:
+    """Make a consistent snapshot, or raise Failure. It counts unless the record says ``anew``."""
+    record = volume.read() or _meet(settings, restic, volume)
+    try:
+        when_unlocked(restic, lambda: _save(settings, restic, volume, record))
+    finally:
+        with suppress(Failure):  # then the doubts stay in the record
+            settle_doubts(restic, volume, record)
+    return record
+
+
+def accept(volume: Volume) -> None:
+    """From now on, the present data is that of the claim. The older backups stay."""
+    record = volume.read() or Record(series=time.time_ns())
+    record.anew, record.may_be_empty = False, not files.survey(volume.path).bytes
+    volume.write(record)
+
+
+def settle_doubts(restic: Restic, volume: Volume, record: Record) -> None:
+    """Give the tag in-use to what runs have saved that failed or were killed."""
+    if record.doubts:
+        restic.unlock()
+        if ids := [one.id for one in restic.snapshots() if set(one.tags) & set(record.doubts)]:
+            restic.run("tag", f"--add={IN_USE}", *ids)
+        record.doubts = []
+        volume.write(record)
+
+
+def _meet(settings: Settings, restic: Restic, volume: Volume) -> Record:
+    """Judge a folder without a record by the snapshots of its claim."""
+    made, now, size = volume.made(), time.time(), size_of(restic)
+    found = [
+        copy
+        for copy in reversed(copies(restic.snapshots()))
+        if copy.claim == volume.claim and copy.kind in (CONSISTENT, IN_USE)
+    ]
+    own = [
+        copy
+        for copy in found
+        if (copy.snapshot.host, copy.folder) == (settings.machine, volume.name)
+        and 0 < made < copy.time.timestamp() <= now
+    ]
+    had_data = any(map(size, found))
+    return Record(
+        series=own[0].series if own and own == found else time.time_ns(),
+        anew=had_data and not any(map(size, own)),
+        had_data=had_data,
+    )
+
+
+def _save(settings: Settings, restic: Restic, volume: Volume, record: Record) -> None:
+    limits = (SHORT_S, settings.stop_s, LONGEST_S)
+    for attempt, limit in enumerate(limits):
+        rest = files.survey(volume.path, record.saved or 0)
+        if record.had_data and not (rest.bytes or record.may_be_empty or record.anew):
+            record.anew, record.series = True, time.time_ns()
+        if pods.users(settings, volume.name) and (attempt or _seconds(rest) > 1):
+            rest = _copy_ahead(settings, restic, volume, record, rest)
+        try:
+            seconds = min(LONGEST_S, max(limit, 3 * _seconds(rest)))
+            return _copy_at_rest(settings, restic, volume, record, rest, seconds)
+        except (TooSlow, Incomplete):
+            if attempt == len(limits) - 1:
+                raise
+
+
+def _seconds(rest: files.Survey) -> float:
+    """A guess of how long restic reads on a slow machine."""
+    return rest.changed_bytes / 30e6 + rest.changed_entries / 2000 + rest.entries / 20000
+
+
+def _copy_ahead(
+    settings: Settings, restic: Restic, volume: Volume, record: Record, rest: files.Survey
+) -> files.Survey:
+    """Copy while the pods run, as long as this halves the rest. restic reads only the files that
+    changed since the snapshot before."""
+    while True:
+        began, tags = time.time(), [*_tags(volume, record, rest), IN_USE]
+        with (
+            volume_reader.opened(settings, restic, volume.path, tags, rest.caches) as reader,
+            suppress(Incomplete),
+        ):
+            reader.read(3600 + rest.bytes / 1e5)
+        before, rest = rest, files.survey(volume.path, began)
+        if not 1 < _seconds(rest) < _seconds(before) / 2:
+            return rest
+
+
+def _copy_at_rest(
+    settings: Settings,
+    restic: Restic,
+    volume: Volume,
+    record: Record,
+    rest: files.Survey,
+    seconds: float,
+) -> None:
+    doubt = f"run={os.urandom(6).hex()}"
+    tags = [*_tags(volume, record, rest), doubt]
+    with volume_reader.opened(settings, restic, volume.path, tags, rest.caches) as reader:
+        record.doubts.append(doubt)
+        record.had_data |= rest.bytes > 0
+        volume.write(record)
+        start = time.monotonic()
+        with pods.standstill(settings, volume.name, seconds) as stopped:
+            since = (record.saved or 0) - DIRTY_S
+            files.mark_changed(volume.path, pods.mapped(settings, stopped), since)
+            began = time.time()
+            time.sleep(TICK_S)
+            snapshot = reader.read(seconds if stopped else None)
+            after = files.survey(volume.path, began)
+        stood = f"; its pods stood still for {time.monotonic() - start:.1f} s" if stopped else ""
+    if after.changed_entries or bool(after.bytes) != bool(rest.bytes):
+        raise Incomplete("a pod that started meanwhile, or a program outside of pods, wrote to it")
+    record.doubts.remove(doubt)
+    record.saved = record.saved if record.anew else began
+    volume.write(record)
+    print(f"{volume.claim}: snapshot {snapshot[:8]}, {rest.bytes / 1e6:.1f} MB{stood}")
+
+
+def _tags(volume: Volume, record: Record, found: files.Survey) -> list[str]:
+    claim = f"{ANEW}/{volume.claim}" if record.anew else volume.claim
+    return [claim, f"bytes={found.bytes}", f"series={record.series}"]

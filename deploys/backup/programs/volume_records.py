@@ -1,0 +1,91 @@
+"""The volumes of this machine, and what root notes about them, where no pod can write."""
+
+from __future__ import annotations
+
+import fcntl
+import json
+import os
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import asdict, dataclass, field, fields
+from pathlib import Path
+
+from . import Failure
+from . import volume_files as files
+from .settings import Settings
+
+PRIVATE = ".homelab"  # beside the volumes: on their file system, and lost only with them
+FOLDER = re.compile(r"[a-z0-9][a-z0-9.-]*_([a-z0-9-]+)_([a-z0-9.-]+)")  # local-path's default
+
+
+@dataclass
+class Record:
+    series: int = 0
+    anew: bool = False  # the backups of its claim have other data
+    had_data: bool = False
+    may_be_empty: bool = False
+    saved: float | None = None  # when the last backup that counts began
+    doubts: list[str] = field(default_factory=list)  # tags of snapshots that may be incomplete
+
+
+class Volume:
+    def __init__(self, settings: Settings, name: str) -> None:
+        self.name, self.path = name, settings.volumes.resolve() / name
+        if not (parts := FOLDER.fullmatch(name)):
+            raise Failure(f"{name!r} in {settings.volumes} is not named VOLUME_NAMESPACE_CLAIM")
+        self.claim = f"{parts[1]}/{parts[2]}"
+        self.private = self.path.parent / PRIVATE / name
+
+    @property
+    def present(self) -> bool:
+        """False also for the file that stands in for a volume until its restore."""
+        return files.is_real_folder(self.path)
+
+    def made(self) -> float:
+        """0 if the file system does not know it."""
+        return float(files.birth(self.path).partition("-")[0])
+
+    def kept(self) -> list[Path]:
+        """The folders that a restore has put aside."""
+        return sorted(self.private.glob(f"swap-*/{self.name}"))
+
+    def read(self) -> Record | None:
+        """None for a folder that is seen for the first time, whatever its name."""
+        if not self.present:
+            return None
+        try:
+            data = json.loads(self._file(self.path).read_text())
+        except (FileNotFoundError, ValueError):
+            return None
+        return Record(**{key.name: data[key.name] for key in fields(Record) if key.name in data})
+
+    def write(self, record: Record, folder: Path | None = None) -> None:
+        """``folder``: the one that is about to become the volume."""
+        self.private.mkdir(exist_ok=True)
+        with (draft := self.private / "draft").open("w") as file:
+            json.dump(asdict(record), file)
+            file.flush()
+            os.fsync(file.fileno())
+        draft.replace(self._file(folder or self.path))
+
+    def _file(self, folder: Path) -> Path:
+        return self.private / f"{files.birth(folder)}.json"
+
+
+def names(settings: Settings) -> list[str]:
+    """All that should be volumes, also those of which only replaced data is left."""
+    there = [path for path in settings.volumes.glob("[!.]*") if path.name != "lost+found"]
+    return sorted(
+        {path.name for path in (*there, *settings.volumes.glob(f"{PRIVATE}/*/swap-*/*_*"))}
+    )
+
+
+@contextmanager
+def locked(settings: Settings) -> Iterator[None]:
+    """Wait until no other backup or restore of volumes runs on this machine."""
+    settings.volumes.mkdir(0o755, parents=True, exist_ok=True)
+    (settings.volumes / PRIVATE).mkdir(0o700, exist_ok=True)
+    with (settings.volumes / PRIVATE / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield

@@ -1,0 +1,71 @@
+"""The repository of all machines' volumes. One control plane thins and tests it."""
+
+from __future__ import annotations
+
+import subprocess
+import time
+from collections.abc import Callable
+from datetime import UTC, datetime
+from functools import cache
+
+from . import Failure
+from .restic import Restic
+from .settings import Settings
+from .volume_snapshots import CONSISTENT, Copy, copies, to_forget
+
+PARTS = 8  # so many weekly drills read all data once
+WHOLE = 20e9  # up to so many bytes in the volumes, each drill reads all
+PAUSES_S = (0, 5, 15, 40, 60, 180, 300)
+
+
+def thin(settings: Settings) -> None:
+    restic = Restic(settings.volumes_repository)
+    old = to_forget(copies(restic.snapshots()), datetime.now(UTC))
+    when_unlocked(restic, lambda: restic.forget(snapshot.id for snapshot in old))
+
+
+def drill(settings: Settings) -> None:
+    """Check the repository, and read the newest snapshot of one claim: each week another one."""
+    restic, week = Restic(settings.volumes_repository), int(time.time() // (7 * 86400))
+    found = copies(restic.snapshots())
+    newest = {copy.claim: copy for copy in found if copy.kind == CONSISTENT}
+    small = sum(map(size_of(restic), newest.values())) <= WHOLE
+    part = "100%" if small else f"{week % PARTS + 1}/{PARTS}"
+    when_unlocked(restic, lambda: restic.check(part))
+    if not newest:
+        if found:
+            raise Failure("no volume has a consistent backup: see journalctl -u homelab-volumes")
+        print("the volumes' repository is intact, and has no snapshot")
+        return
+    copy = newest[sorted(newest)[week % len(newest)]]
+    read_back(restic, copy.snapshot.id)
+    print(f"read {part} of the volumes' repository, and {copy.claim} of {copy.snapshot.short_id}")
+
+
+def read_back(restic: Restic, snapshot: str) -> None:
+    """Read all files of a snapshot from the server; restic compares each part with its hash."""
+    done = subprocess.run(
+        restic.command("--no-lock", "dump", snapshot, "/"), env=restic.environment(restic.password),
+        stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+        encoding="utf-8", errors="replace",
+    )  # fmt: skip
+    if done.returncode:
+        raise Failure(f"snapshot {snapshot[:8]} can't be read: {done.stderr.strip()[-2000:]}")
+
+
+def size_of(restic: Restic) -> Callable[[Copy], int]:
+    """Asks restic only about snapshots that have no tag for it, and only once."""
+    return cache(lambda copy: restic.size(copy.snapshot.id) if copy.bytes is None else copy.bytes)
+
+
+def when_unlocked(restic: Restic, work: Callable[[], None]) -> None:
+    """Backups and thinning lock each other out. restic 0.14 has no --retry-lock."""
+    for pause in PAUSES_S:
+        try:
+            return work()
+        except Failure as failure:
+            if "repository is already locked" not in str(failure):
+                raise
+        time.sleep(pause)
+        restic.unlock()
+    return work()

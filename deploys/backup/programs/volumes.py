@@ -1,0 +1,170 @@
+"""Back up and restore the volumes of the StorageClass local-path on this machine."""
+
+from __future__ import annotations
+
+import argparse
+import json
+import sys
+from datetime import datetime
+
+from . import Failure, volume_backup, volume_repository, volume_restore
+from . import volume_files as files
+from . import volume_pods as pods
+from .restic import Restic
+from .settings import Settings
+from .volume_records import FOLDER, Record, Volume, locked, names
+from .volume_snapshots import Wish, copies
+
+NO_RETRY = 75  # the exit code if a person has to decide
+
+
+def parser() -> argparse.ArgumentParser:
+    def local_time(text: str) -> datetime:
+        return datetime.fromisoformat(text).replace(tzinfo=None)
+
+    top = argparse.ArgumentParser("volumes", description=__doc__)
+    add = top.add_subparsers(dest="command", required=True).add_parser
+    backup = add("backup", help="one snapshot of each volume; the default")
+    backup.add_argument("folders", nargs="*")
+    backup.add_argument("--allow-anew", action="store_true", help="a new folder is no failure")
+    backup.add_argument("--first", action="store_true", help="only those that were never saved")
+    accept = add("accept", help="go on with data that began anew")
+    accept.add_argument("claims", nargs="+", metavar="NAMESPACE/CLAIM")
+    restore = add("restore", help="put back the newest snapshot before a time")
+    for name in ("folder", "claim", "home"):
+        restore.add_argument(name)
+    plan = add("plan", help="JSON: what restores would do")
+    for command in (restore, plan):
+        command.add_argument("before", type=local_time)
+        command.add_argument("--snapshot", default="", help="this id, also of another claim")
+        command.add_argument("--in-use", action="store_true", help="also one made while pods wrote")
+    plan.add_argument("volumes", nargs="+", metavar="FOLDER CLAIM HOME")
+    add("folders", help="JSON: this machine's volumes").add_argument("--sizes", action="store_true")
+    add("list", help="JSON: all machines' snapshots")
+    add("resume", help="let the pods go on that a killed backup has stopped")
+    add("thin", help="delete old snapshots")
+    add("drill", help="check the repository, and read one snapshot")
+    return top
+
+
+def main(settings: Settings, argv: list[str]) -> int:
+    args = parser().parse_args(["backup", *argv] if argv in ([], ["--first"]) else argv)
+    match args.command:
+        case "backup" if args.first:
+            records = {one.name: one.read() or Record() for one in present(settings)}
+            if first := [name for name, one in records.items() if not (one.saved or one.anew)]:
+                back_up(settings, first, allow_anew=True)
+        case "backup":
+            back_up(settings, args.folders, args.allow_anew)
+        case "accept":
+            accept(settings, args.claims)
+        case "restore":
+            restic, volume = Restic(settings.volumes_repository), Volume(settings, args.folder)
+            wish = Wish(args.folder, args.claim, args.home, args.before, args.snapshot, args.in_use)
+            with locked(settings):
+                copy = volume_restore.restore(settings, restic, volume, wish)
+            print(f"{args.claim} has its data of snapshot {copy.snapshot.short_id}")
+        case "plan":
+            if len(args.volumes) % 3:
+                raise Failure("plan needs FOLDER, CLAIM and HOME of each volume", 2)
+            wishes = [
+                Wish(folder, claim, home, args.before, args.snapshot, args.in_use)
+                for folder, claim, home in zip(*[iter(args.volumes)] * 3, strict=True)
+            ]
+            print(json.dumps(plan(settings, wishes)))
+        case "folders":
+            print(json.dumps([describe(settings, one, args.sizes) for one in present(settings)]))
+        case "list":
+            found = copies(Restic(settings.volumes_repository).snapshots())
+            print(json.dumps([copy.to_json() for copy in found]))
+        case "resume":
+            pods.resume(settings)
+        case "thin":
+            volume_repository.thin(settings)
+        case "drill":
+            volume_repository.drill(settings)
+    return 0
+
+
+def present(settings: Settings) -> list[Volume]:
+    found = (Volume(settings, name) for name in names(settings) if FOLDER.fullmatch(name))
+    return [volume for volume in found if volume.present]
+
+
+def back_up(settings: Settings, folders: list[str], allow_anew: bool) -> None:
+    """The failure of one volume does not cost the others their backup."""
+    restic, failed, undecided = Restic(settings.volumes_repository), [], []
+    with locked(settings):
+        pods.resume(settings)
+        for name in folders or names(settings):
+            try:
+                volume, anew = Volume(settings, name), False
+                if volume.present:
+                    anew = volume_backup.back_up(settings, restic, volume).anew
+                elif volume.path.is_file():
+                    print(f"{volume.claim} awaits its restore")
+                elif folders or volume.path.is_symlink():
+                    raise Failure(f"{volume.path} is no folder")
+                volume_restore.save_replaced(settings, restic, volume)
+                if anew:
+                    print(_two_ways(settings, volume), file=sys.stderr)
+                    undecided += [] if allow_anew else [name]
+            except (Failure, OSError) as error:
+                print(f"{name}: {error}", file=sys.stderr)
+                failed.append(name)
+    if left := " ".join(failed + undecided):
+        code = 1 if failed else NO_RETRY
+        raise Failure(f"no complete backup on {settings.machine} of: {left}", code)
+
+
+def _two_ways(settings: Settings, volume: Volume) -> str:
+    return (
+        f"{volume.claim} is empty or began anew, and its backups have other data. It was saved "
+        "apart from them. Get the old data back with deploys/restore_volumes.py (docs/volumes.md), "
+        f"or keep the new data, on {settings.machine}: "
+        f"sudo /usr/local/lib/homelab/volumes accept {volume.claim}"
+    )
+
+
+def accept(settings: Settings, claims: list[str]) -> None:
+    with locked(settings):
+        here = present(settings)
+        if unknown := set(claims) - {volume.claim for volume in here}:
+            there = " ".join(volume.claim for volume in here) or "none"
+            raise Failure(f"{settings.machine} has no volume of {min(unknown)}. It has: {there}")
+        for volume in here:
+            if volume.claim in claims:
+                volume_backup.accept(volume)
+                print(f"{volume.claim} goes on with its present data, from its next backup on")
+
+
+def plan(settings: Settings, wishes: list[Wish]) -> list[dict[str, object]]:
+    restic, rows, grown = Restic(settings.volumes_repository), [], 0
+    found = copies(restic.snapshots())
+    for wish in wishes:
+        volume = Volume(settings, wish.folder)
+        size = files.survey(volume.path).bytes if volume.present else None
+        grown -= sum(files.survey(left).bytes for left in volume_restore.leftovers(volume))
+        free = volume_restore.free_bytes(volume) - grown
+        row: dict[str, object] = {"folder": wish.folder, "claim": wish.claim, "snapshot": None}
+        row |= {"present_bytes": size, "free_bytes": free, "problem": ""}
+        try:
+            copy = volume_restore.find(restic, found, volume, wish)
+            row["snapshot"] = copy.to_json()
+            volume_restore.require_room(volume, copy.bytes or 0, free)
+            grown += (copy.bytes or 0) - (size or 0)
+        except volume_restore.Refused as refusal:
+            row["problem"] = str(refusal)
+        rows.append(row)
+    return rows
+
+
+def describe(settings: Settings, volume: Volume, sizes: bool) -> dict[str, object]:
+    record = volume.read() or Record()
+    row: dict[str, object] = {"folder": volume.name, "claim": volume.claim, "made": volume.made()}
+    row |= {"saved": record.saved, "anew": record.anew, "kept": list(map(str, volume.kept()))}
+    if sizes:
+        found = files.survey(volume.path)
+        row |= {"bytes": found.bytes, "left_out": found.caches}
+        row["used"] = bool(pods.users(settings, volume.name))
+    return row
