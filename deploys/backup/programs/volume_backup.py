@@ -25,6 +25,10 @@ DIRTY_S = 3600  # by then a mapped page is on the disk, and its next change sets
 TICK_S = 0.02  # the clock of files is up to one tick of the kernel late
 
 
+class TooLarge(Failure):
+    """The longest standstill was not enough."""
+
+
 def back_up(settings: Settings, restic: Restic, volume: Volume) -> Record:
     """Make a consistent snapshot, or raise Failure. It counts unless the record says ``anew``."""
     record = volume.read() or _meet(settings, restic, volume)
@@ -86,9 +90,10 @@ def _save(settings: Settings, restic: Restic, volume: Volume, record: Record) ->
         try:
             seconds = min(LONGEST_S, max(limit, 3 * _seconds(rest)))
             return _copy_at_rest(settings, restic, volume, record, rest, seconds)
-        except (TooSlow, Incomplete):
+        except (TooSlow, Incomplete) as failure:
             if attempt == len(limits) - 1:
-                raise
+                kind = TooLarge if isinstance(failure, TooSlow) else Failure
+                raise kind(f"no consistent snapshot in {len(limits)} attempts: {failure}") from None
 
 
 def _seconds(rest: files.Survey) -> float:
@@ -128,7 +133,7 @@ def _copy_at_rest(
         record.had_data |= rest.bytes > 0
         volume.write(record)
         start = time.monotonic()
-        with pods.standstill(settings, volume.name, seconds) as stopped:
+        with pods.standstill(settings, volume.name, min(seconds, settings.stop_s)) as stopped:
             since = (record.saved or 0) - DIRTY_S
             files.mark_changed(volume.path, pods.mapped(settings, stopped), since)
             began = time.time()

@@ -12,6 +12,7 @@ from . import volume_files as files
 from . import volume_pods as pods
 from .restic import Restic
 from .settings import Settings
+from .volume_backup import TooLarge
 from .volume_records import FOLDER, Record, Volume, locked, names
 from .volume_snapshots import Wish, copies
 
@@ -111,7 +112,8 @@ def back_up(settings: Settings, folders: list[str], allow_anew: bool) -> None:
                     undecided += [] if allow_anew else [name]
             except (Failure, OSError) as error:
                 print(f"{name}: {error}", file=sys.stderr)
-                failed.append(name)
+                # a retry would stop the pods for just as long
+                (undecided if isinstance(error, TooLarge) else failed).append(name)
     if left := " ".join(failed + undecided):
         code = 1 if failed else NO_RETRY
         raise Failure(f"no complete backup on {settings.machine} of: {left}", code)
