@@ -9,6 +9,7 @@ before anything is changed.
 import pyinfra
 from pyinfra import host
 
+from deploys.backup import choice, restore
 from deploys.kubernetes import (
     cluster_backup,
     first_control_plane,
@@ -20,7 +21,6 @@ from deploys.kubernetes import (
     platform,
     pod_network,
     renewal,
-    restore,
     rolling,
     upgrade,
     volumes,
@@ -35,9 +35,11 @@ from operations import stage
 def main() -> None:
     run, machine = this_run(), this_machine()
     site = run.site
-    restore.refuse_empty_cluster(run)
+    choice.refuse_empty_cluster(run)
 
     stage.note_stage(name="Stage: prepare every machine")
+    if run.snapshot and machine == run.anchor:
+        restore.begin(run)
     base.install_packages(run, machine)
     base.configure_host(run, machine)
     base.admit_reader(run, machine)
@@ -175,6 +177,8 @@ def main() -> None:
         stage.note_stage(name="Stage: platform")
         if machine == run.anchor:
             platform.install_platform(run)
+    if run.snapshot and machine == run.anchor:
+        restore.finish()
     if machine == run.anchor:
         health.print_summary(run)
 

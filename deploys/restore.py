@@ -3,7 +3,7 @@
     pyinfra inventories/homelab.py deploys/restore.py --data snapshot=latest
 
 All machines then have the authorities, objects and Secrets of the backup. The present cluster is
-wiped only with --data cluster=homelab, and only after the backup has been read: docs/backup.md.
+wiped only with --data cluster=homelab, and only after the backup has been read: docs/restore.md.
 """
 
 import runpy
@@ -11,12 +11,12 @@ from pathlib import Path
 
 import pyinfra
 
-from deploys.kubernetes import restore
+from deploys.backup import choice
 from deploys.run import this_run
 
 
 def main() -> None:
-    restore.start_over(this_run())
+    choice.start_over(this_run(restores=True))
     runpy.run_path(str(Path(__file__).with_name("cluster.py")))
 
 

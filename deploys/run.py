@@ -12,6 +12,7 @@ import secrets
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from functools import wraps
 from pathlib import Path
 from typing import TypeVar
 
@@ -45,6 +46,12 @@ from homelab.site.model import Machine, Site
 from operations import connection, lock
 
 ANSWER_S = 300  # an emulated machine needs up to a minute
+# The conditions that compare the inventory with the running cluster. A restore wipes that one, and
+# compares the inventory with the backup.
+OF_THE_CLUSTER = {
+    "version of Kubernetes", "version of etcd", "unfinished upgrade", "unfinished join",
+    "API in use", "APIs in use", "fixed setting", "pod network",
+}  # fmt: skip
 
 
 @dataclass
@@ -66,6 +73,7 @@ class Run:
     forgotten: frozenset[str] = frozenset()  # recorded as members, but removed from etcd since
     snapshot: str = ""  # the backup with which this run begins a new cluster
     authorities: str = ""  # "new": not those of the backup
+    decided: dict[object, DeployError | None] = field(default_factory=dict)  # by once()
 
     @property
     def members(self) -> list[Machine]:
@@ -123,24 +131,42 @@ _turn = RLock()
 _run: list[Run | Exception] = []
 
 
-def this_run(strict: bool = True) -> Run:
+def this_run(strict: bool = True, restores: bool = False) -> Run:
     """The one Run of this process. The first call reads and checks all machines.
 
     If that fails, all other calls raise the same error: pyinfra ends the other hosts only a moment
     later, and they would read and lock all machines again.
 
     ``strict=False`` is for a reset: it accepts missing machines, and stops only at problems that
-    make a reset impossible.
+    make a reset impossible. ``restores``: the inventory need not fit the running cluster.
     """
     with _turn:
         if not _run:
             try:
-                _run.append(_start_run(strict))
+                _run.append(_start_run(strict, restores))
             except Exception as error:
                 _run.append(error)
         if isinstance(_run[0], Exception):
             raise _run[0]
         return _run[0]
+
+
+def once(decide: Callable[[Run], None]) -> Callable[[Run], None]:
+    """Only the first host of a run calls ``decide``. The others wait, and share its DeployError."""
+
+    @wraps(decide)
+    def first(run: Run) -> None:
+        with _turn:
+            if decide not in run.decided:
+                try:
+                    decide(run)
+                    run.decided[decide] = None
+                except DeployError as error:
+                    run.decided[decide] = error
+            if refusal := run.decided[decide]:
+                raise refusal
+
+    return first
 
 
 def this_machine() -> Machine:
@@ -188,7 +214,7 @@ def lock_all(hosts: list[Host]) -> None:
     ask_all(hosts[1:], lock.acquire_lock)
 
 
-def _start_run(strict: bool) -> Run:
+def _start_run(strict: bool, restores: bool) -> Run:
     _refuse(failure.start_faults(state))
     state.add_callback_handler(Contact())  # first: it explains the failure that ends the run
     failure.stop_at_first_failure(state)
@@ -204,7 +230,7 @@ def _start_run(strict: bool) -> Run:
     lock_all(hosts)
     surveys = ask_all(hosts, lambda h: _read_survey(h, site, strict))
     site = keep_ipam(site, surveys)
-    found = problems(site, surveys)
+    found = [p for p in problems(site, surveys) if not (restores and p.condition in OF_THE_CLUSTER)]
     for warning in (problem for problem in found if not problem.fatal):
         logger.warning(f"preflight: {warning}")
     fatal = [p for p in found if p.fatal and (strict or _stops_a_reset(p))]

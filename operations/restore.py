@@ -9,8 +9,14 @@ from pyinfra.api import FunctionCommand, StringCommand, operation
 
 from homelab.preflight.survey import RESTORING
 from operations.kubeadm import OWN_KUBECTL
-from operations.step import AGAIN, step_script
+from operations.step import AGAIN, or_else, step_script
 from operations.wipe import BEGIN, WIPE
+
+
+@operation()
+def begin(snapshot: str, record: str) -> Generator[StringCommand, None, None]:
+    """Write the backup's id into the file ``record``."""
+    yield StringCommand(f"mkdir -p $(dirname {record}) && echo {shlex.quote(snapshot)} > {record}")
 
 
 @operation()
@@ -20,7 +26,7 @@ def read_backup(
     """Run the script that reads the backup, then ``then`` on the controller.
 
     The next step wipes the cluster. So the machine first records this restore's ``flags``: a deploy
-    in its place would begin an empty cluster (deploys/kubernetes/restore.py).
+    in its place would begin an empty cluster (deploys/backup/choice.py).
     """
     yield StringCommand(step_script(script))
     yield FunctionCommand(then, [], {})
@@ -45,20 +51,28 @@ def forget_nodes(keep: Sequence[str], token: str) -> Generator[StringCommand, No
 
     In the backup the nodes are Ready, and kubeadm refuses to join a machine whose node is Ready.
     """
-    delete = f"again {OWN_KUBECTL} delete $node >/dev/null"
-    system = f"{OWN_KUBECTL} -n kube-system"
-    kind = "--field-selector=type=bootstrap.kubernetes.io/token"
+    nodes = ",".join(f"metadata.name!={name}" for name in keep)
+    tokens = f"type=bootstrap.kubernetes.io/token,metadata.name!=bootstrap-token-{token}"
     yield StringCommand(
         step_script(
             AGAIN,
-            f"nodes=$({OWN_KUBECTL} get nodes -o name)",
-            "for node in $nodes; do",
-            f"  case ' {' '.join(keep)} ' in *\" ${{node#node/}} \"*) ;; *) {delete} ;; esac",
-            "done",
-            f"tokens=$({system} get secrets {kind} -o name)",
-            "for secret in $tokens; do",
-            f"  [ $secret = secret/bootstrap-token-{token} ] || "
-            f"again {system} delete $secret >/dev/null",
-            "done",
+            f"again {OWN_KUBECTL} delete nodes {f'--field-selector={nodes}' if keep else '--all'}",
+            f"again {OWN_KUBECTL} -n kube-system delete secrets --field-selector={tokens}",
         )
+    )
+
+
+@operation()
+def pin_backup(make: Callable[[], bool]) -> Generator[FunctionCommand, None, None]:
+    """Run ``make`` on the controller; the step fails if it returns False."""
+    # pyinfra looks at the result only of a function with these two parameters
+    yield FunctionCommand(lambda state, host: make(), [], {})
+
+
+@operation()
+def finish(script: str, record: str) -> Generator[StringCommand, None, None]:
+    """Run the script that backs up, and delete the ``record`` of the unfinished restore."""
+    text = "the cluster is restored, but has no new backup. Then: systemctl restart homelab-backup"
+    yield StringCommand(
+        step_script(f"trap 'rm -f {record}' EXIT", or_else(script, f"echo {shlex.quote(text)}"))
     )

@@ -38,20 +38,14 @@ def pull_images(images: Sequence[str]) -> Generator[StringCommand, None, None]:
 
 @operation()
 def back_up(site: str) -> Generator[StringCommand, None, None]:
-    """Back up the cluster, unless the newest backup is recent.
-
-    Without the Lease, this control plane also makes a backup if another one has made the last.
-    """
+    """Back up the cluster, unless the newest backup is recent."""
     newest = host.get_fact(Backups, site=site).newest
     # abs: a clock that was wrong may have dated it in the future
     if newest and abs(datetime.now(UTC) - newest) < RECENT:
         host.noop(f"the newest backup is of {newest:%H:%M}")
         return
-    delete = f"again {KUBECTL} -n kube-system delete lease {backup.NAME} --ignore-not-found"
     yield StringCommand(
         step_script(
-            AGAIN,
-            f"{delete} >/dev/null",
             f"systemctl restart {backup.NAME} || "
             f"[ $(systemctl show -P ExecMainStatus {backup.NAME}) = {backup.NOT_PRUNED} ] || {{",
             f"  journalctl -u {backup.NAME} -n 5 -o cat >&2",

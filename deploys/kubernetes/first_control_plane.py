@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from deploys import conditions, layers
-from deploys.kubernetes import join, restore
+from deploys.backup import restore
+from deploys.kubernetes import join
 from deploys.kubernetes.renewal import renewal_layer
 from deploys.run import Run
 from homelab.documents.serving import serving

@@ -10,6 +10,7 @@ from pyinfra import host, logger
 from pyinfra.api.exceptions import DeployError
 
 from deploys import conditions
+from deploys.backup import restore
 from deploys.kubernetes import manifests
 from deploys.machine import node
 from deploys.run import Run
@@ -121,7 +122,12 @@ def check_before(run: Run) -> None:
             source=run.anchor.address,
         )
     else:
-        upgrade.back_up(name="Upgrade: a backup that is less than an hour old", site=run.site.name)
+        if any(run.site.kubernetes.version in run.surveys[m.name].kubernetes for m in planes):
+            upgrade.back_up(
+                name="Upgrade: a backup that is less than an hour old", site=run.site.name
+            )
+        else:
+            restore.keep_way_back(run)
         upgrade.restore_backup(
             name=f"Upgrade: {other.name} restores the backup, as a test", machine=other.name
         )

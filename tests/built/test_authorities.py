@@ -17,6 +17,7 @@ from operations.etcd import PKI, etcdctl
 from operations.kubeadm import CONFIG, OWN_KUBECTL
 from operations.step import AGAIN, step_script
 from tests.built.programs import real_program
+from tests.built.test_backup import install
 from tests.unit.documents.document_sites import lab
 from tests.unit.operations.sandbox import Machine, Sandbox, wait_until
 from tests.unit.operations.static_pods import CRICTL
@@ -70,6 +71,7 @@ def plane(sandbox: Sandbox) -> Machine:
         machine.program(name, f'#!/bin/sh\nexec /opt/{name} "$@"\n')
     machine.program("crictl", CRICTL)
     machine.program("api", API)
+    install(machine)
     site, secrets = lab(), RunSecrets("000000.0000000000000000")
     machine.write(CONFIG, cluster_documents(site, site.machines[0], secrets, False, Traits()))
     return machine

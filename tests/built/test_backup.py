@@ -1,28 +1,35 @@
 """A backup of a real etcd by a real restic, the drill, and the restore on a blank machine.
 
-Only the Lease is left out, because it needs a cluster.
+The Lease needs a cluster, so kubectl only records what it is asked.
 """
 
 from __future__ import annotations
 
 import base64
 import json
+import random
 import shutil
+import time
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from nacl.secret import SecretBox
 
-from deploys.kubernetes import restore
+from deploys.backup import documents, look, restore
+from deploys.backup.programs import etcd_file
+from deploys.backup.programs.environment import FILE, Credentials
 from deploys.kubernetes.cluster_backup import INVENTORY, archived_files, backup_layer
 from homelab.documents import apiserver
 from homelab.documents.backup import ENVIRONMENT, NOT_PRUNED, PROGRAMS, RESTIC
+from homelab.documents.document import Document
 from homelab.site import Backup, Site
 from operations.etcd import PKI, etcdctl
 from operations.kubeadm import SHARED_PKI
 from operations.layer import apply_script, pack_documents
 from operations.upgrade import SNAPSHOT, snapshot_script
-from tests.built.programs import install_programs, real_program
+from tests.built.programs import real_program
+from tests.unit.backup.repositories import make_repository
 from tests.unit.documents.document_sites import lab
 from tests.unit.operations.etcd_cluster import make_certificates
 from tests.unit.operations.sandbox import Machine, Sandbox, wait_until
@@ -32,11 +39,23 @@ REPOSITORY = "/srv/backup"
 KEY = b"encrypts the secrets of a test.."
 SECRET = "/registry/secrets/default/one"
 API_SERVER = "kube-apiserver"
+CREDENTIALS = Document(f"{documents.CLUSTER_FOLDER}/{FILE}", Credentials(("hunter2",)).to_json())
 CTL = etcdctl(["127.0.0.1"])
 
 
 def site() -> Site:
     return lab(backup=Backup(repository="sftp:backup@nas:/srv/backup", ssh_key="/nowhere"))
+
+
+def settings():
+    """The repository is a folder of the machine, not of a NAS."""
+    own = documents.repository(REPOSITORY, documents.CLUSTER_FOLDER)
+    return replace(documents.settings(site(), site().machines[0]), cluster_repository=own)
+
+
+def install(machine):
+    files = (*documents.program_files(settings()), CREDENTIALS)
+    machine.does("base64 -d | tar -x --no-same-owner -C /", stdin=pack_documents(files))
 
 
 def blank(sandbox: Sandbox, name: str, address: str) -> Machine:
@@ -47,10 +66,9 @@ def blank(sandbox: Sandbox, name: str, address: str) -> Machine:
         shutil.copy(real_program(program), machine.root / "opt")
         machine.program(program, f'#!/bin/sh\nexec /opt/{program} "$@"\n')
     machine.program("crictl", CRICTL)
-    machine.does("mkdir /usr/local/lib")
+    machine.program("kubectl", '#!/bin/sh\necho "$*" >>/run/asked\n')
     machine.write("/etc/hosts", "127.0.0.1 localhost\n")
-    install_programs(machine, backup_layer(site(), site().machines[0]))
-    machine.write(ENVIRONMENT, "RESTIC_PASSWORD=hunter2\n", 0o600)
+    install(machine)
     return machine
 
 
@@ -101,17 +119,16 @@ def plane(sandbox: Sandbox) -> Machine:
         "--service-account-issuer=lab --service-account-signing-key-file=/run/key "
         f">/run/api.log 2>&1 </dev/null &\nuntil pgrep -x {API_SERVER}; do sleep 0.1; done"
     )
-    machine.does(f"{RESTIC} init")
+    make_repository(machine.path(REPOSITORY))
     return machine
 
 
 def back_up(machine: Machine, *options: str) -> str:
-    """Runs the backup as its timer does, but without the Lease."""
-    script = machine.does(f"cat {PROGRAMS['backup']}")
-    turn = "take_turn() { :; }\nend_turn() { echo gave up the turn; }\n"
-    arguments = f"set -- {' '.join(options)}\n"
-    said = machine.sh(arguments + script.replace("set -eu\n", f"{turn}set -eu\n", 1))
-    return f"{said.code} {said.out}{said.err}"
+    """Runs the backup as its timer does."""
+    timer = f"TRIGGER_TIMER_MONOTONIC_USEC={time.monotonic_ns() // 1000}"
+    said = machine.sh(f": >/run/asked; {timer} {PROGRAMS['backup']} {' '.join(options)}")
+    turn = "gave up the turn\n" if "delete lease" in machine.read("/run/asked") else ""
+    return f"{said.code} {turn}{said.out}{said.err}"
 
 
 def test_a_backup_makes_the_cluster_again_on_a_blank_machine(
@@ -143,6 +160,33 @@ def test_a_backup_makes_the_cluster_again_on_a_blank_machine(
     assert int(revision.split()[-1]) > 1_000_000_000
 
 
+def test_a_snapshot_is_read_as_etcd_reads_it(plane):
+    """With several levels of pages, values larger than a page, and deleted keys."""
+    chance = random.Random(1)
+    for _ in range(12):
+        keys = [f"/registry/pods/{number}" for number in chance.sample(range(400), 120)]
+        lines = [f"put {key} {'x' * chance.choice((1, 200, 9000))}" for key in keys[20:]]
+        lines += [f"del {key}" for key in keys[:20]]
+        plane.does(f"{CTL} txn", stdin="\n" + "\n".join(lines) + "\n\n\n")
+    plane.does(f"{CTL} compact 4; {CTL} snapshot save /run/etcd.db")
+    stored = json.loads(plane.does(f"{CTL} get /registry/ --prefix -w json"))["kvs"]
+    found = etcd_file.objects(plane.path("/run/etcd.db"))
+    assert len(found) > 200
+    assert {f"/registry/{key}".encode(): bytes(value) for key, value in found.items()} == {
+        base64.b64decode(item["key"]): base64.b64decode(item["value"]) for item in stored
+    }
+
+
+def test_a_look_needs_no_installed_program_and_leaves_nothing(plane):
+    back_up(plane)
+    plane.does(f"rm -r {documents.COMMANDS} {documents.CLUSTER_FOLDER}")
+    script, tar = look.question(
+        settings(), [CREDENTIALS], "show", "latest", "2100-01-01T00:00Z", "/no"
+    )
+    assert json.loads(plane.does(script, stdin=tar))["archive"]["objects"] == 1
+    assert not list(plane.path("/var/lib").glob("homelab-*"))
+
+
 def test_the_drill_notices_a_key_that_opens_no_secret(plane: Machine) -> None:
     plane.write(apiserver.ENCRYPTION, encryption(KEY[::-1]), 0o600)
     back_up(plane)
@@ -166,6 +210,11 @@ def test_without_an_answer_there_is_no_backup_and_no_new_repository(plane: Machi
 
 def test_a_backup_is_not_repeated_because_old_ones_stay(plane: Machine) -> None:
     """systemd repeats a failed backup after ten minutes, but not with this exit code."""
+    back_up(plane)
+    (made,) = json.loads(plane.does(f"{RESTIC} snapshots --json"))
+    for when in ("01 10", "01 11", "02 10", "03 10"):
+        tags = ",".join(made["tags"])
+        plane.does(f"{RESTIC} backup /etc/hosts -H lab --tag {tags} --time '2020-01-{when}:00:00'")
     failing = 'case "$*" in *" forget "*) exit 1 ;; esac'
     plane.program("restic", f'#!/bin/sh\n{failing}\nexec /opt/restic "$@"\n')
     said = back_up(plane)

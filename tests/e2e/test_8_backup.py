@@ -26,6 +26,7 @@ SAVE = (
     f"{KUBECTL} delete secret backed-up --ignore-not-found; "
     f"{KUBECTL} create secret generic backed-up --from-literal=word=before"
 )
+JOURNAL = "journalctl --sync; journalctl -u homelab-backup --cursor-file=/run/seen"  # the new lines
 SECRET = f"{KUBECTL} get secret backed-up -o 'jsonpath={{.data.word}}'"
 
 
@@ -43,13 +44,29 @@ def repository(rig: Rig) -> Iterator[None]:
     rig.root(worker, "rm -r /home/vagrant/backup")
 
 
+def by_timer(rig, machine):
+    """Lets a timer start the backup at once, and returns what the backup says."""
+    timer = r"[Timer]\nOnActiveSec=0\nAccuracySec=1ms\nUnit=homelab-backup.service\n"
+    file = "/run/systemd/system/at-once.timer"
+    return rig.root(
+        machine,
+        f"{JOURNAL} >/dev/null; printf '{timer}' >{file}; systemctl start at-once.timer; sleep 1; "
+        "while systemctl list-jobs | grep -q homelab-backup; do sleep 0.3; done; "
+        f"systemctl stop at-once.timer; rm {file}; {JOURNAL}",
+        timeout=120,
+    )
+
+
 def test_one_control_plane_makes_a_backup_that_can_be_restored(rig: Rig) -> None:
     first, second = rig.control_planes[:2]
     rig.root(first, SAVE)
-    rig.root(first, "systemctl start homelab-backup", timeout=120)
-    rig.root(second, "systemctl start homelab-backup", timeout=120)
-    assert "backed up by" in rig.root(first, "journalctl --unit homelab-backup")
-    assert "backed up by" not in rig.root(second, "journalctl --unit homelab-backup")
+    rig.root(first, f"{KUBECTL} -n kube-system delete lease homelab-backup --ignore-not-found")
+    assert "backed up by" in by_timer(rig, first)
+    said = by_timer(rig, second)
+    assert f"{first} makes the backup this time" in said
+    assert "backed up by" not in said
+    rig.root(second, "systemctl restart homelab-backup", timeout=120)  # by hand: always
+    assert "backed up by" in rig.root(second, JOURNAL)
     rig.root(second, "systemctl start homelab-drill", timeout=300)
     assert "can be restored" in rig.root(second, "journalctl --unit homelab-drill")
     assert until_clean(rig, SETTLED_S).ids == set()
@@ -59,6 +76,8 @@ def test_a_living_cluster_is_not_wiped_without_its_name(rig: Rig) -> None:
     refused = Running(rig, "restore-refused", RESTORE, "-y", "--data", "snapshot=latest").wait()
     assert refused.returncode != 0
     assert f"--data cluster={rig.site.name}" in refused.output
+    assert re.search(r"snapshot \w{8} .* min old", refused.output)
+    assert f"objects, Kubernetes {rig.site.kubernetes.version}" in refused.output
     wait_until_healthy(rig)
 
 
@@ -72,6 +91,8 @@ def test_the_cluster_is_made_again_from_the_backup(rig: Rig) -> None:
     assert done.returncode == 0, done.output[-3000:]
     wait_until_healthy(rig)
     assert rig.root(first, SECRET) == "YmVmb3Jl"  # "before"
+    saved = re.search(r"to undo this restore: .*snapshot=(\w{8})", done.output)[1]
+    assert re.search(f"{saved} .*pinned", rig.root(first, f"{PROGRAMS['backup']} --list"))
     again = deploy(rig, "restored-again", "--json")
     assert again.returncode == 0, again.output[-3000:]
     assert not changes(again).made
@@ -83,6 +104,7 @@ def test_an_interrupted_restore_is_finished_by_the_command_that_the_deploy_print
     first = rig.control_planes[0]
     rig.root(first, f"{SAVE}; {PROGRAMS['backup']} --without-quorum", timeout=180)
     words = ("--data", "snapshot=latest", "--data", f"cluster={rig.site.name}")
+    rig.root(first, f"{KUBECTL} delete secret backed-up")  # so the restore's own backup lacks it
     running = Running(rig, "restore-killed", RESTORE, "-y", *words)
     claim = Path(f"/proc/{rig.lab.pid(first)}/root{CLAIM}")
     assert running.kill_when(lambda: '"member"' not in claim.read_text())  # the wipe begins so
@@ -104,6 +126,10 @@ def test_blank_machines_become_the_cluster_again(rig: Rig) -> None:
     first = rig.control_planes[0]
     rig.root(first, f"{SAVE}; {PROGRAMS['backup']} --without-quorum", timeout=180)
     replace_machines(rig, [name for name in rig.nodes if name != rig.workers[-1]])
+    refused = deploy(rig, "empty-refused")
+    assert refused.returncode == 1
+    assert "deploys/restore.py --data snapshot=latest" in refused.output, refused.output[-3000:]
+    assert "deploys/cluster.py --data start=empty" in refused.output
     words = ("--data", "snapshot=latest", "--data", f"cluster={rig.site.name}")
     done = Running(rig, "restore-blank", RESTORE, "-y", *words).wait()
     assert done.returncode == 0, done.output[-3000:]
@@ -135,6 +161,8 @@ def test_stolen_keys_are_worth_nothing_after_a_restore_with_new_ones(rig: Rig) -
     asked = f"curl -sk -o /dev/null -w '%{{http_code}}' {bearer} https://127.0.0.1:6443/api"
     assert rig.root(first, asked) == "401"
     rig.root(first, f"rm {old} {token}")
+    listed = rig.root(first, f"{PROGRAMS['backup']} --list")
+    assert len(set(re.findall(r"cluster:\w+", listed))) == 1
     again = deploy(rig, "new-authorities-again", "--json")
     assert again.returncode == 0, again.output[-3000:]
     assert not changes(again).made

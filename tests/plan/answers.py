@@ -35,6 +35,7 @@ Answer = tuple[str, str | dict[str, Any]]
 Answers = dict[str, list[Answer]]
 
 SURVEY = "@capabilities"  # occurs in no other command
+BACKUPS = "set -- list\n"  # deploys/backup/look.py
 # The values that a run generates at random: a token's hexadecimal digits, and the bytes of the
 # encryption key.
 TOKEN_HEX = "5ec2e7"
@@ -57,6 +58,7 @@ def bare(site: Site) -> Answers:
     secret: list[Answer] = [
         ("tar -c -C /etc/kubernetes/pki", CA_KEYS),
         ("cat /etc/kubernetes/admin.conf", KUBECONFIG),
+        (BACKUPS, "[]"),
     ]
     return {
         m.name: [

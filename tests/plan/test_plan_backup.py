@@ -12,6 +12,7 @@ from homelab.documents import apiserver
 from tests.plan import answers, plans
 from tests.plan.cli import Ran, pyinfra
 
+SAVE = "restore save before-restore"
 PASSWORD = (answers.TOKEN_HEX * 9)[:48]
 
 
@@ -20,7 +21,19 @@ def repository(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HOMELAB_BACKUP", "sftp:vagrant@10.77.0.22:/home/vagrant/backup")
 
 
+def shown(**made_with):
+    archive = {"cluster": "a", "ca": "b", "objects": 412, "size": 3 << 20, "made_with": made_with}
+    said = {"id": "5ec2e7ab" * 8, "about": "5ec2e7ab (3 days old)", "notes": [], "archive": archive}
+    return "set -- show ", json.dumps(said)
+
+
+def living(*more):
+    found = answers.declared(plans.site("lab"))
+    return {name: [*more, *answers.NO_FILES, *answer] for name, answer in found.items()}
+
+
 def restore(folder: Path, found: answers.Answers, *data: str, how: tuple[str, ...]) -> Ran:
+    found["cp1"] += [shown(), (SAVE, '{"pinned": "0123abcd"}')]
     flags = [word for item in data for word in ("--data", item)]
     return pyinfra(folder, plans.FILES["lab"], found, *how, *flags, deploy="restore")
 
@@ -92,14 +105,17 @@ def test_a_restore_begins_with_the_backup(tmp_path: Path) -> None:
     assert ran.code == 0, ran.err
     steps = [name for name, _ in ran.steps]
     wanted = [
+        "Restore: record the chosen backup",
         "Backup: password on this controller",
         "Backup: password, SSH key and inventory",
-        "Restore: read the backup latest",
+        "Restore: a pinned backup of the present cluster",
+        "Restore: read the backup 5ec2e7ab",
         "Restore: wipe the present cluster",
         "First control plane: certificates",
         "Restore: forget the workers and tokens of the backup",
         "Control planes: cp2, etcd learner announced",
         "Workers: join",
+        "Restore: a backup of the restored cluster",
     ]
     assert [name for name in steps if name in wanted] == wanted
     kept = tmp_path / ".homelab/lab/restic.env"
@@ -125,3 +141,49 @@ def test_new_authorities_replace_those_of_the_backup(tmp_path: Path) -> None:
     assert steps.index("First control plane: gate") < renewed
     assert renewed < steps.index("Control planes: cp2, etcd learner announced")
     assert not [c for c in ran.executed["cp1"] if f"cat {FOLDER}/encryption.yaml" in c]
+
+
+@pytest.mark.parametrize(
+    ("said", "why"),
+    [
+        ('["5ec2e7ab (3 days old)"]', "deploys/restore.py --data snapshot=latest"),
+        ("", "it is not known whether this site has backups"),
+    ],
+)
+def test_an_empty_cluster_begins_only_without_backups_or_on_demand(tmp_path, said, why):
+    found = {n: [*answers.NO_FILES, *a] for n, a in answers.bare(plans.site("lab")).items()}
+    found["cp1"].insert(0, (answers.BACKUPS, said))
+    ran = plans.plan("lab", tmp_path, found, "-y")
+    assert (ran.code, ran.steps) == (1, [])
+    assert why in ran.err
+    assert "deploys/cluster.py --data start=empty" in ran.err
+    if said:
+        assert plans.plan("lab", tmp_path, found, *plans.DRY, "--data", "start=empty").code == 0
+
+
+def test_a_restore_shows_and_compares_the_backup_not_the_running_cluster(tmp_path):
+    found = answers.declared(plans.site("lab"))
+    for answer in found.values():
+        answer[0] = (answers.SURVEY, f"{answer[0][1]}\n@runs kubelet 1.99.0")
+        answer[:0] = [shown(dnsDomain="other"), *answers.NO_FILES]
+    data = ("snapshot=01234567", "cluster=lab")
+    ran = restore(tmp_path, found, *data, how=("-y",))
+    assert (ran.code, ran.steps) == (1, [])
+    assert "dnsDomain is other, the inventory says cluster.local" in ran.err
+    assert sum("show 01234567 " in command for command in ran.executed["cp1"]) == 1
+    ran = restore(tmp_path, found, *data, "accept=dnsDomain", how=plans.DRY)
+    assert ran.code == 0, ran.err
+    for text in (
+        "5ec2e7ab (3 days old)",
+        "3.0 MiB, 412 objects",
+        "keys of the cluster on cp1, cp2",
+    ):
+        assert text in ran.err
+
+
+def test_a_cluster_that_cannot_be_saved_is_not_wiped(tmp_path):
+    found = living((SAVE, {"success": False}))
+    ran = restore(tmp_path, found, "snapshot=latest", "cluster=lab", how=("-y",))
+    assert ran.code == 1
+    assert ran.steps[-1] == ("Restore: a pinned backup of the present cluster", {"cp1": "Error"})
+    assert "--data save=no" in ran.err

@@ -171,3 +171,11 @@ def test_a_backup_is_less_than_an_hour_old(
     assert ran.code == 0, ran.err
     step = ("Upgrade: a backup that is less than an hour old", ["cp1"])
     assert (step in upgraded(ran)) is backs_up
+
+
+def test_no_upgrade_begins_without_its_pinned_backup(tmp_path, monkeypatch):
+    monkeypatch.setenv("HOMELAB_BACKUP", "sftp:vagrant@10.77.0.22:/home/vagrant/backup")
+    more = [*answers.NO_FILES, ("restore save before-upgrade", '{"pinned": null}')]
+    ran = plan(tmp_path, dict.fromkeys(NODES, BEFORE), "-y", more=more)
+    assert ran.code == 1
+    assert ran.steps[-1] == ("Upgrade: a pinned backup, as the way back", {"cp1": "Error"})

@@ -14,6 +14,7 @@ import pytest
 
 from bench.measured_runs import deploy_phases
 from bench.results import Results
+from deploys.backup.programs import restore
 from deploys.drift.options import options
 from deploys.drift.show import main
 from deploys.progress import Clock
@@ -24,6 +25,7 @@ from homelab.drift.finding import Finding
 from homelab.drift.forms import json_form
 from homelab.drift.report import Acceptance
 from homelab.preflight import survey
+from tests.unit.backup.control_plane import Plane
 from tests.unit.deploys.test_deploys_drift import RACK, fake_ask, unfinished
 from tests.unit.drift.drift_reports import clean, full, hostile
 
@@ -163,14 +165,13 @@ def test_an_alert_that_was_sent_is_known(tmp_path):
 
 
 @pytest.mark.parametrize(("version", "code"), [("", 0), ("1", 0), ("2", 1)])
-def test_a_newer_backup_is_not_restored(tmp_path, version, code):
-    programs = f"""etcdutl() {{ :; }}
-    restic() {{ mkdir -p b/pki; echo key >b/pki/ca.key; {version and f"echo {version} >b/format"}
-    }}\n"""
-    script = shell.script("deploys/kubernetes/restore_read.sh", restic="restic", site="lab",
-                          snapshot="latest", folder="b", encrypts="False")  # fmt: skip
-    done = subprocess.run(["sh", "-c", programs + script], cwd=tmp_path, capture_output=True)
-    assert (done.returncode, b"a newer toolkit" in done.stderr) == (code, bool(code))
+def test_a_newer_backup_is_not_restored(tmp_path, monkeypatch, version, code):
+    plane = Plane(tmp_path, monkeypatch)
+    if version:
+        (plane.settings.inventory / "format").write_text(f"{version}\n")
+    plane.back_up_as_released()
+    ended, said = plane.run(restore, "read", "latest", "{}")
+    assert (ended, "a newer toolkit" in said) == (code, bool(code))
 
 
 def test_the_figures_of_bench_are_all_kept(old):

@@ -1,0 +1,139 @@
+"""Which backups of a cluster are taken, kept and refused, with the real restic."""
+
+import json
+import os
+import time
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from deploys.backup import choice
+from deploys.backup.programs import archive, backup, drill, restore
+from homelab.documents.kubeadm_config import RunSecrets, cluster_documents
+from homelab.documents.traits import Traits
+from tests.unit.backup.control_plane import Plane, etcd_snapshot
+from tests.unit.documents.document_sites import lab
+
+DAYS = [f"2020-01-{when}:00:00" for when in ("01 12", "01 13", "02 12", "03 12")]
+
+
+@pytest.fixture
+def plane(tmp_path, monkeypatch):
+    return Plane(tmp_path, monkeypatch)
+
+
+def ids(plane):
+    return [one.short_id for one in plane.restic.snapshots()]
+
+
+def test_an_empty_cluster_neither_thins_nor_becomes_latest(plane):
+    good = [plane.back_up_as_released(day) for day in DAYS]
+    plane.found()
+    assert plane.run(backup)[0] == 0
+    assert ids(plane)[:-1] == good
+    refused = plane.show()["refused"]
+    assert "backups of 2 clusters" in refused
+    assert f"--data snapshot={good[-1]} " in refused
+    assert plane.show(good[-1])["id"].startswith(good[-1])
+
+
+def test_a_cluster_with_a_new_ca_is_the_same_and_thins_its_untagged_backups(plane):
+    old = [plane.back_up_as_released(day) for day in DAYS]
+    plane.new_ca()
+    assert plane.run(backup)[0] == 0
+    assert ids(plane) == [*old[1:], plane.show()["id"][:8]]
+
+
+def test_an_etcd_that_began_empty_is_another_cluster_also_with_the_old_ca(plane):
+    plane.run(backup)
+    plane.db.write_bytes(etcd_snapshot({}))
+    assert plane.run(backup) == (1, "no backup: etcd on cp1 is empty")
+    plane.write({"namespaces/kube-system": "0b9e6c1e-7d0a-4c55-9f0e-3a1d2b4c5e6f"})
+    plane.run(backup)
+    assert "backups of 2 clusters" in plane.show()["refused"]
+
+
+def test_a_date_in_the_future_is_taken_only_by_its_id(plane):
+    assert "no backup of this site" in plane.show()["refused"]
+    future = plane.back_up_as_released("2200-01-01 00:00:00")
+    assert f"snapshot={future}" in plane.show()["refused"]
+    right, shown = plane.back_up_as_released(), plane.show()
+    assert shown["id"].startswith(right)
+    assert future in shown["notes"][0]
+
+
+def test_a_repeated_restore_takes_the_same_backup(plane):
+    chosen = plane.back_up_as_released()
+    assert json.loads(plane.run(restore, "save", "before-restore")[1])["pinned"]
+    assert plane.show()["id"].startswith(chosen)
+    plane.record.write_text(f"{chosen}\n")
+    plane.run(backup)
+    assert plane.show()["id"].startswith(chosen)
+    os.utime(plane.record, (0, 0))
+    assert not plane.show()["id"].startswith(chosen)
+
+
+def test_a_backup_is_pinned_and_unpinned(plane):
+    pinned = plane.run(backup, "--pin")[1].split()[-1]
+    assert "pinned" in plane.run(backup, "--list")[1]
+    assert plane.run(backup, "--unpin", "")[0] == 1
+    assert plane.run(backup, "--unpin", pinned)[0] == 0
+    assert plane.run(backup, "--first") == (0, "")
+    assert ["pinned" in one.tags for one in plane.restic.snapshots()] == [False]
+
+
+@pytest.mark.parametrize(("hours", "waits"), [(1, True), (6, False), (-9000, False)])
+def test_only_a_timer_leaves_the_backup_to_the_holder_of_the_lease(
+    plane, monkeypatch, hours, waits
+):
+    renewed = (datetime.now(UTC) - timedelta(hours=hours)).isoformat()
+    lease = json.dumps({"spec": {"holderIdentity": "cp2", "renewTime": renewed}})
+    plane.settings = replace(plane.settings, kubectl=("sh", "-c", 'echo "$0"', lease))
+    assert "backed up" in plane.run(backup)[1]
+    monkeypatch.setenv("TRIGGER_TIMER_MONOTONIC_USEC", str(time.monotonic_ns() // 1000))
+    assert plane.run(backup)[1].startswith("cp2 makes" if waits else "backed up")
+
+
+def test_one_changed_byte_fails_drill_and_restore(plane):
+    plane.write({"large": os.urandom(7000).hex()})
+    plane.run(backup)
+    pack = max(plane.folder.glob("nas/cluster/data/*/*"), key=lambda file: file.stat().st_size)
+    data = bytearray(pack.read_bytes())
+    data[3000] ^= 1
+    pack.chmod(0o600)
+    pack.write_bytes(data)
+    assert "the repository is damaged" in plane.run(drill)[1]
+    assert "nothing was wiped" in plane.run(restore, "read", "latest", "{}")[1]
+    assert "can't be read" in plane.run(backup, "--pin")[1]  # it shares the damaged data
+
+
+def test_a_backup_has_the_version_that_runs_and_all_fixed_settings(plane):
+    site, settings = lab(), plane.settings
+    text = cluster_documents(site, site.machines[0], RunSecrets("a.b"), False, Traits())
+    settings.kubeadm.write_text(text)
+    (settings.manifests / "kube-apiserver.yaml").write_text("  image: a:5000/kube-apiserver:v1.2.3")
+    (settings.manifests / "etcd.yaml").write_text("  image: registry.k8s.io/etcd:3.1.2-0")
+    plane.run(backup)
+    own = {archive.VERSION: "1.2.3", "etcd": "3.1.2", archive.ENCRYPTS: "False"}
+    wanted = choice.declared(site) | own
+    wanted.pop("cilium.ipam", None)  # a restore may change it: all pods get new addresses
+    assert plane.show()["archive"]["made_with"] == wanted
+
+
+def test_an_untagged_backup_is_compared_by_its_objects_not_by_its_lock_file(plane):
+    record = "kubernetesVersion: v1.35.2\nnetworking:\n  podSubnet: 10.1.0.0/16\n"
+    plane.write({"configmaps/kube-system/kubeadm-config": record})
+    (plane.settings.inventory / "lab.lock").write_text('{"kubernetes": "1.36.4"}')
+    made = plane.back_up_as_released()
+    declared = {archive.VERSION: "1.37.0", "podSubnet": "10.2.0.0/16", "kubernetes.cni": "cilium"}
+    said = plane.run(restore, "read", made, json.dumps(declared))[1]
+    assert "need version=1.35.2, podSubnet=10.1.0.0/16, cni=bridge" in said
+    assert not (plane.settings.state / restore.FOLDER).exists()
+
+
+def test_a_version_fits_if_an_upgrade_leads_to_it():
+    versions = ("1.35.9", "1.36.3", "1.36.4", "1.36.10", "1.37.0", "1.38.0", "2.0.0")
+    made = {archive.VERSION: "1.36.4"}
+    fit = [one for one in versions if not archive.conflicts(made, {archive.VERSION: one})]
+    assert fit == ["1.36.4", "1.36.10", "1.37.0"]
