@@ -180,6 +180,12 @@ def prepare(session: nox.Session) -> None:
 
 
 @nox.session(default=False)
+def controller(session: nox.Session) -> None:
+    """Get the inventory and its files from the backup: -- REPOSITORY RESTIC.ENV [--ssh-key F]."""
+    run_with_exit_code(session, "deploys.backup.new_controller")
+
+
+@nox.session(default=False)
 def wake(session: nox.Session) -> None:
     """Switch all machines on and wait until the cluster works: -- inventories/homelab.py."""
     install(session)

@@ -11,8 +11,9 @@ from pyinfra.api.exceptions import DeployError
 from pyinfra.api.host import Host
 
 from deploys import ask
+from deploys.backup import timers
+from deploys.backup.documents import programs
 from deploys.kubernetes import manifests
-from deploys.kubernetes.cluster_backup import backup_layer
 from deploys.kubernetes.notify import notify_layer
 from deploys.kubernetes.renewal import renewal_layer
 from homelab import shell
@@ -33,7 +34,6 @@ from homelab.documents.serving import serving
 from homelab.documents.text import dump_yaml, header
 from homelab.documents.trial import network_trial
 from homelab.documents.vip import keepalived
-from homelab.documents.volumes import volumes
 from homelab.preflight.survey import CLAIM
 from homelab.site import derived
 from homelab.site.model import Machine, Site
@@ -69,7 +69,8 @@ def machine_layers(run: Run, machine: Machine, etcd_initial: str | None = None) 
         found += [haproxy(site, machine), keepalived(site, machine, traits)]
     if machine in derived.nodes(site):
         found += [runtime(site, machine, traits), kubelet(site, machine, traits)]
-        found += [cni_bridge(site, machine), pod_routes(site, machine), volumes(site, machine)]
+        found += [cni_bridge(site, machine), pod_routes(site, machine)]
+        found += [programs(site, machine), timers.volumes(site, machine)]
     if machine in derived.workers(site):
         found.append(worker_kubelet(run, machine))
     if machine in derived.control_planes(site):
@@ -78,7 +79,7 @@ def machine_layers(run: Run, machine: Machine, etcd_initial: str | None = None) 
         found += [
             serving(site, machine),
             renewal_layer(site, machine),
-            backup_layer(site, machine),
+            timers.cluster(site, machine),
             notify_layer(site, machine),
             control_plane(run, machine, initial),
         ]

@@ -60,7 +60,7 @@ def program_files(own: Settings) -> tuple[Document, ...]:
 def settings(site: Site, machine: Machine) -> Settings:
     found = Settings(site.name, machine.name)
     if site.backup and site.backup.volumes and machine in derived.nodes(site):
-        address = derived.volumes_repository(site.backup.repository)
+        address = derived.volumes_address(site.backup)
         found = replace(found, volumes_repository=repository(address, VOLUMES_FOLDER))
     if site.backup is None or machine not in derived.control_planes(site):
         return found

@@ -6,7 +6,7 @@ import ipaddress
 import re
 from pathlib import Path
 
-from homelab.site.model import Machine, Role, Site
+from homelab.site.model import Backup, Machine, Role, Site
 
 API_PORT = 6443  # kubeadm's bindPort
 BALANCED_PORT = 8443  # HAProxy's port on a machine with an API server
@@ -146,6 +146,16 @@ _SFTP = re.compile(
     r"sftp:(?P<url>//)?(?P<login>(\w[\w.-]*@)?(?P<host>\w[\w.-]*))"
     r"(?(url)(:(?P<port>\d{1,5}))?/|:)[\w./+-]+"
 )
+
+
+def volumes_address(backup: Backup) -> str:
+    """The repository of the applications' volumes."""
+    return backup.volumes_repository or volumes_repository(backup.repository)
+
+
+def volumes_key(backup: Backup) -> str | None:
+    """The SSH key that every node gets for it."""
+    return backup.volumes_ssh_key if backup.volumes_repository else backup.ssh_key
 
 
 def volumes_repository(repository: str) -> str:

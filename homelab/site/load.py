@@ -114,8 +114,9 @@ def _load(file: Path, shown: str, inputs: object, ssh_key: Path | None) -> Site:
         machines = (m.replace(ssh_key=str(ssh_key)) if isinstance(m, Machine) else m
                     for m in site.machines)  # fmt: skip
         site = site.replace(machines=tuple(machines))
-        if isinstance(site.backup, model.Backup) and site.backup.ssh_key is not None:
-            site = site.replace(backup=site.backup.replace(ssh_key=str(ssh_key)))
+        for key in ("ssh_key", "volumes_ssh_key"):
+            if isinstance(site.backup, model.Backup) and getattr(site.backup, key) is not None:
+                site = site.replace(backup=site.backup.replace(**{key: str(ssh_key)}))
         if site.notify is not None:
             site = site.replace(notify=str(ssh_key))
     site = with_lock(site, file)

@@ -249,8 +249,12 @@ class Backup(Declared):
     repository: str
     # for sftp: private key file without a passphrase, which the deploy copies to the control planes
     ssh_key: str | None = None
-    # also the applications' volumes, every night; then all nodes can log in at the repository
+    # also the applications' volumes, every night
     volumes: bool = False
+    # their repository, of another account; None: in the cluster's, which every node can then delete
+    volumes_repository: str | None = None
+    # for sftp: that account's private key file, which the deploy copies to all nodes
+    volumes_ssh_key: str | None = None
 
 
 class Platform(Declared):

@@ -20,7 +20,7 @@ from homelab.site.rules.hints import choices_of, read_hint
 
 BLANK = " \t\r\n\u00a0\u200b\u200e\u202f\u3000\ufeff"  # web pages add the invisible ones
 DASH = r"[-~\u2010-\u2015\u223c\uff5e]"
-PATHS = ("ssh_key", "base", "notify", "health_check")
+PATHS = ("ssh_key", "volumes_ssh_key", "base", "notify", "health_check")
 SETS = ("dns", "ntp", "admin_cidrs")  # a router may show one server as first and second
 ADDRESSES = ("address", "first_address", "vip", "gateway", "dns", "ntp", "arp_targets")
 

@@ -6,6 +6,8 @@ import json
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
+from . import env_file
+
 FILE = "credentials.json"
 
 
@@ -22,5 +24,10 @@ class Credentials:
 
     @staticmethod
     def read(folder: Path) -> Credentials:
+        old = folder / "restic.env"
+        if old.exists() and not (folder / FILE).exists():  # as the release 33e5448 left it
+            lines = env_file.parse(old.read_text(encoding="utf-8"), str(old))
+            variables = {line.name: line.in_shell for line in lines}
+            return Credentials((variables.pop("RESTIC_PASSWORD", ""),), variables)
         data = json.loads((folder / FILE).read_text())
         return Credentials(tuple(data["passwords"]), data["variables"])

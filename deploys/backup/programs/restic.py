@@ -72,13 +72,16 @@ class Restic:
 
     def exists(self) -> bool:
         """False only if the server says that there is no repository; no answer is a Failure."""
+        return bool(self.identity())
+
+    def identity(self) -> str:
+        """The id that ``init`` has chosen; "" if there is no repository."""
         try:
-            self.run("--no-lock", "cat", "config", seconds=ANSWER_S)
+            return str(json.loads(self.run("--no-lock", "cat", "config", seconds=ANSWER_S))["id"])
         except Failure as failure:
             if MISSING.search(str(failure)):
-                return False
+                return ""
             raise
-        return True
 
     def snapshots(self, host: str | None = None, seconds: float | None = None) -> list[Snapshot]:
         """All snapshots, or those of ``host``; the oldest one first."""

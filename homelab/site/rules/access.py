@@ -128,6 +128,8 @@ def _keys(site: Site) -> Iterator[tuple[str, str]]:
     for path, item in (("backup", site.backup), ("switch", site.switch)):
         if item is not None and item.ssh_key is not None:
             yield f"{path}.ssh_key", item.ssh_key
+    if site.backup is not None and site.backup.volumes_ssh_key is not None:
+        yield "backup.volumes_ssh_key", site.backup.volumes_ssh_key
 
 
 def stat_file(file: str) -> os.stat_result | None:

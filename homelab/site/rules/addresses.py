@@ -205,8 +205,9 @@ def _find_places(site: Site) -> Iterator[Place]:
     sources = {"kubernetes.image_repository": site.kubernetes.image_repository}
     if site.artefacts.source == "mirror":
         sources["artefacts.base"] = site.artefacts.base
-    if site.backup is not None and (server := sftp_server(getattr(site.backup, "repository", ""))):
-        sources["backup.repository"] = server["host"]
+    for field in ("repository", "volumes_repository"):
+        if server := sftp_server(getattr(site.backup, field, None) or ""):
+            sources[f"backup.{field}"] = server["host"]
     for path, url in sources.items():
         if url is not None:
             yield Place("source", path, text.host(url), outside, may_be_name=True)

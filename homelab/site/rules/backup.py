@@ -18,47 +18,91 @@ ODD = r"[^\w.:/+-]"
 @rule
 def backup_repository(site: Site) -> Iterator[Fault]:
     """The backup's repository is one of restic's on another machine, and contains no password."""
-    repository = site.backup.repository if site.backup else "b2:"
-    if not site.backup or _is_repository(repository):
-        return
-    folders = repository[repository.rfind("@") + 1 :]  # never name a character of a password
-    odd = re.search(ODD, folders)
-    if odd and _is_repository(repository.removesuffix(folders) + re.sub(ODD, "-", folders)):
-        what = "a space" if odd[0] == " " else f"the character {odd[0]!r}"
-        fix = "use only letters, digits and . _ + - in the names of its server and its folders"
-        yield Fault("backup.repository", repository, f"has {what}", fix)
-    else:
-        fix = 'write it like "sftp:backup@nas.home.arpa:/srv/homelab", without a password'
-        yield Fault("backup.repository", repository, "is no repository on another machine", fix)
-
-
-def _is_repository(text: str) -> bool:
-    return bool(derived.sftp_server(text) or OTHERS.fullmatch(text))
+    for field, repository in _repositories(site):
+        if _is_repository(repository):
+            continue
+        folders = repository[repository.rfind("@") + 1 :]  # never name a character of a password
+        odd = re.search(ODD, folders)
+        if odd and _is_repository(repository.removesuffix(folders) + re.sub(ODD, "-", folders)):
+            what = "a space" if odd[0] == " " else f"the character {odd[0]!r}"
+            fix = "use only letters, digits and . _ + - in the names of its server and its folders"
+            yield Fault(field, repository, f"has {what}", fix)
+        else:
+            fix = 'write it like "sftp:backup@nas.home.arpa:/srv/homelab", without a password'
+            yield Fault(field, repository, "is no repository on another machine", fix)
 
 
 @rule
 def backup_in_cluster(site: Site) -> Iterator[Fault]:
-    """The backup is not on a control plane, because it would be lost together with the cluster."""
-    server = derived.sftp_server(site.backup.repository) if site.backup else None
-    names: dict[str, str] = {}  # the VIP is reported by another rule
-    for path, machine in machines(site, "name", "address", "roles"):
-        if "control_plane" in machine.roles:
-            names |= {machine.name: f"{path}.name", machine.address: f"{path}.address"}
-    if site.backup and server and server["host"] in names:
-        problem = f"is on {names[server['host']]}, and would be lost together with the cluster"
-        fix = "name a machine outside of the cluster"
-        yield Fault("backup.repository", site.backup.repository, problem, fix)
+    """A backup is on no machine whose data it has, because both would be lost together."""
+    for field, repository in _repositories(site):
+        server = derived.sftp_server(repository)
+        roles = {"control_plane"} if field == "backup.repository" else {"control_plane", "worker"}
+        names: dict[str, str] = {}  # the VIP is reported by another rule
+        for path, machine in machines(site, "name", "address", "roles"):
+            if roles & {*machine.roles}:
+                names |= {machine.name: f"{path}.name", machine.address: f"{path}.address"}
+        if server and server["host"] in names:
+            problem = f"is on {names[server['host']]}, and would be lost together with the cluster"
+            yield Fault(field, repository, problem, "name a machine outside of the cluster")
 
 
 @rule
 def backup_key(site: Site) -> Iterator[Fault]:
-    """A repository has an SSH key if, and only if, the control planes use SFTP."""
+    """A repository has an SSH key if, and only if, the machines use SFTP."""
+    for of, repository in _repositories(site):
+        field = of.replace("repository", "ssh_key")
+        key = getattr(site.backup, field.removeprefix("backup."))
+        name, who = ("volumes", "nodes") if "volumes" in of else ("backup", "control planes")
+        if derived.sftp_server(repository) and key is None:
+            fix = f"make a key for the {name} alone: ssh-keygen -t ed25519 -N '' -f ~/.ssh/{name}"
+            yield Fault(field, key, f"is missing, so the {who} can't log in", fix)
+        elif OTHERS.fullmatch(repository) and key is not None:
+            yield Fault(field, key, "is used for sftp: only", "remove it")
+
+
+@rule
+def backup_volumes(site: Site) -> Iterator[Fault]:
+    """The volumes' own repository is in use, and is not the cluster's."""
     if site.backup is None:
         return
-    repository, key = site.backup.repository, site.backup.ssh_key
-    if derived.sftp_server(repository) and key is None:
-        problem = "is missing, so the control planes can't log in"
-        fix = "make a key for the backup alone: ssh-keygen -t ed25519 -N '' -f ~/.ssh/backup"
-        yield Fault("backup.ssh_key", key, problem, fix)
-    elif OTHERS.fullmatch(repository) and key is not None:
-        yield Fault("backup.ssh_key", key, "is used for sftp: only", "remove it")
+    field, own = "backup.volumes_repository", site.backup.volumes_repository
+    if own is None and (key := site.backup.volumes_ssh_key) is not None:
+        fix = "declare volumes_repository too, with the account of this key"
+        yield Fault("backup.volumes_ssh_key", key, "has no repository", fix)
+    elif own is not None and not site.backup.volumes:
+        yield Fault(field, own, "is not used", "add volumes=True, or remove it")
+    elif own is not None and own.rstrip("/") == site.backup.repository.rstrip("/"):
+        yield Fault(field, own, "is the cluster's repository", "name another account or bucket")
+
+
+def weaknesses(site: Site) -> Iterator[str]:
+    """Warnings for a valid site."""
+    backup = site.backup
+    if backup is None or not backup.volumes:
+        return
+    first, second = map(derived.sftp_server, (backup.repository, derived.volumes_address(backup)))
+    same_key = backup.ssh_key == backup.volumes_ssh_key
+    shared = first and second and (same_key or first["login"] == second["login"])
+    if derived.workers(site) and (shared or backup.volumes_repository is None):
+        yield (
+            "every worker can delete the cluster's backup; declare backup.volumes_repository with "
+            "an account and a key of its own: docs/backup.md#separate-the-accounts"
+        )
+    for machine in derived.workers(site):
+        if second and second["host"] in (machine.name, machine.address):
+            yield (
+                f"the volumes of {machine.name} would be lost together with their backup; declare "
+                "a backup.volumes_repository outside of the cluster"
+            )
+
+
+def _repositories(site: Site) -> Iterator[tuple[str, str]]:
+    if site.backup is not None:
+        yield "backup.repository", site.backup.repository
+        if site.backup.volumes_repository is not None:
+            yield "backup.volumes_repository", site.backup.volumes_repository
+
+
+def _is_repository(text: str) -> bool:
+    return bool(derived.sftp_server(text) or OTHERS.fullmatch(text))

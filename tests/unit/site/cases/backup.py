@@ -19,7 +19,20 @@ def on(repository: str) -> dict[str, object]:
     return {"backup": Backup(repository=repository, ssh_key=KEY.name)}
 
 
+def apart(repository: str | None, key: str | None = KEY.name, volumes=True) -> dict[str, object]:
+    """A site whose volumes have this repository."""
+    own = {"volumes": volumes, "volumes_repository": repository, "volumes_ssh_key": key}
+    return {"backup": Backup(repository="sftp:backup@nas:/srv", ssh_key=KEY.name, **own)}
+
+
 CASES: list[Case] = [
+    ("backup-repository", "backup.volumes_repository", apart("/mnt/nas")),
+    ("backup-in-cluster", "backup.volumes_repository", apart("sftp:volumes@n1:/srv")),
+    ("backup-volumes", "backup.volumes_repository", apart("sftp:backup@nas:/srv/")),
+    ("backup-volumes", "backup.volumes_repository", apart("sftp:v@nas:/srv", volumes=False)),
+    ("backup-volumes", "backup.volumes_ssh_key", apart(None)),
+    ("backup-key", "backup.volumes_ssh_key", apart("sftp:volumes@nas:/srv", None)),
+    ("ssh-key-missing", "backup.volumes_ssh_key", apart("sftp:volumes@nas:/srv", "/nowhere/id")),
     *(
         ("backup-repository", FIELD, {"backup": Backup(repository=repository)})
         for repository in (

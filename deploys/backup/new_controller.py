@@ -1,0 +1,156 @@
+"""Get the controller's files back from the backup, into this folder. No file is overwritten.
+
+Exit codes: 0 done; 1 the backup can't be read, or a file is not in its place; 2 wrong arguments.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import shlex
+import shutil
+import sys
+from collections.abc import Sequence
+from dataclasses import replace
+from datetime import UTC, datetime
+from itertools import count
+from pathlib import Path
+from tempfile import NamedTemporaryFile, TemporaryDirectory
+
+from deploys.backup import controller_files, credentials, documents, secret_files
+from deploys.backup.controller_files import File
+from deploys.backup.programs import Failure, catalogue, environment, retention
+from deploys.backup.programs.restic import Restic, Snapshot
+from homelab.site import derived
+from homelab.site.text_file import TextFileError
+
+
+def main(arguments: Sequence[str]) -> int:
+    parser = argparse.ArgumentParser(prog="./nox -s controller --", description=__doc__)
+    parser.add_argument("repository", help="as backup.repository in the inventory")
+    parser.add_argument("credentials", type=Path, help="your copy of restic.env")
+    parser.add_argument("--ssh-key", type=Path, help="for sftp: your copy of backup.ssh_key")
+    parser.add_argument("--snapshot", help="the id of a backup; default: the newest one")
+    asked = parser.parse_args(arguments)
+    if derived.sftp_server(asked.repository) and not asked.ssh_key:
+        parser.error("an sftp: repository needs --ssh-key FILE")
+    try:
+        text = credentials.read_file(asked.credentials.expanduser())
+        if credentials.CLUSTER not in credentials.values(text):
+            raise Failure(f"{asked.credentials} is missing, or has no line {credentials.CLUSTER}=…")
+        with TemporaryDirectory() as folder:
+            restic = _open(asked.repository, text, asked.ssh_key, Path(folder))
+            snapshot = _choose(restic.snapshots(seconds=catalogue.LIST_S), asked.snapshot)
+            inventory, files = _read(restic, snapshot, text, Path(folder) / "files")
+        inventory, files = _with_free_name(inventory, files)
+        placed = [_place(file) for file in files]
+    except (Failure, OSError, TextFileError) as error:
+        print(error, file=sys.stderr)
+        return 1
+    print(f"Next: ./nox -s check -- {shlex.quote(inventory)}")
+    return 0 if all(placed) else 1
+
+
+def _open(address: str, text: str, key: Path | None, folder: Path) -> Restic:
+    if not shutil.which("restic"):
+        raise Failure("this needs restic; on Debian: sudo apt-get install restic")
+    _create(folder / environment.FILE, credentials.of_cluster(text).to_json().encode())
+    if key:
+        _create(folder / "ssh-key", secret_files.ssh_key(key.expanduser()).encode())
+    if (known := Path.home() / ".ssh/known_hosts").exists():
+        shutil.copy(known, folder)
+    restic = Restic(documents.repository(address, folder))
+    if not restic.exists():
+        raise Failure(f"there is no repository at {address}; compare it with your notes")
+    return restic
+
+
+def _choose(snapshots: list[Snapshot], wanted: str | None) -> Snapshot:
+    now, sites = datetime.now(UTC), {one.host: one for one in snapshots}
+    chosen = catalogue.by_id(snapshots, wanted, now) if wanted else retention.newest(snapshots, now)
+    if chosen is None or (len(sites) > 1 and not wanted):
+        lines = (f"\n  {n}: --snapshot {catalogue.describe(one, now)}" for n, one in sites.items())
+        raise Failure(f"name a backup:{''.join(lines)}" if sites else "the repository is empty")
+    print(f"The site {chosen.host}, from the backup {catalogue.describe(chosen, now)}")
+    return chosen
+
+
+def _read(restic: Restic, snapshot: Snapshot, text: str, folder: Path) -> tuple[str, list[File]]:
+    """The inventory's path, and all files. The cluster's own keys stay in the repository."""
+    wanted = (controller_files.FILE, "format", "*.py", "*.lock")
+    restic.restore(snapshot.id, folder, *(f"--include=/{name}" for name in wanted))
+    if (folder / "format").exists() and (folder / "format").read_text().strip() != "1":
+        raise Failure("a newer toolkit wrote this backup, so update this one: git pull")
+    if (packed := folder / controller_files.FILE).exists():
+        password = credentials.values(text).get(credentials.CONTROLLER, "")
+        inventory, theirs, files = controller_files.unpack(packed.read_text(), password)
+        text = credentials.merge(text, theirs, "the backup's restic.env")
+    elif scripts := sorted(folder.glob("*.py"), key=lambda file: file.stem != snapshot.host):
+        print("This backup has only the inventory and its lock file; `check` names what is missing")
+        inventory = f"inventories/{scripts[0].name}"
+        files = [File(f"inventories/{f.name}", f.read_bytes()) for f in sorted(folder.glob("*.*"))]
+    else:
+        raise Failure(f"{snapshot.short_id} has no inventory; name the cluster's repository")
+    own = Path(f".homelab/{snapshot.host}/restic.env")
+    return inventory, files if credentials.read_file(own) == text else [
+        *files,
+        File(str(own), text.encode()),
+    ]
+
+
+def _with_free_name(inventory: str, files: list[File]) -> tuple[str, list[File]]:
+    """A new clone has a sample of the inventory's name. The files beside it share its new name."""
+    path, data = Path(inventory), {file.path: file.data for file in files}
+    stem, ends = str(path.with_suffix("")), (path.suffix, *controller_files.BESIDE)
+    free = _free_stem(stem, {end: data.get(stem + end) for end in ends})
+    names = {stem + end: free + end for end in ends}
+    return names[inventory], [replace(file, path=names.get(file.path, file.path)) for file in files]
+
+
+def _free_stem(stem: str, wanted: dict[str, bytes | None]) -> str:
+    """The first name for which each of these endings is free, or has the wanted data already."""
+
+    def fits(path: Path, data: bytes | None) -> bool:
+        return not os.path.lexists(path) or (path.is_file() and path.read_bytes() == data)
+
+    names = (stem + "-restored" * times for times in count())
+    return next(n for n in names if all(fits(Path(n + e).expanduser(), wanted[e]) for e in wanted))
+
+
+def _place(file: File) -> bool:
+    """Whether the file is in its place afterwards."""
+    path = Path(file.path).expanduser()
+    if file.data is None:
+        why = f"it needs the line {credentials.CONTROLLER} of restic.env, or was too large"
+        print(f"  {file.path}: not restored: {why}")
+        return os.path.lexists(path)
+    try:
+        target = _write(path, file)
+    except OSError as error:  # in the home of another user, for example
+        target = _write(Path(".homelab/restored", path.name), file)
+        print(f"  {file.path}: {error.strerror}; the backup's file is {target}")
+        return False
+    kept = f": exists and differs; the backup's file is {target}" if target != path else ""
+    print(f"  {file.path}{kept}")
+    return not kept
+
+
+def _write(path: Path, file: File) -> Path:
+    target = Path(_free_stem(str(path), {"": file.data}))
+    if not target.exists():
+        _create(target, file.data or b"", file.executable)
+    return target
+
+
+def _create(path: Path, data: bytes, executable: bool = False) -> None:
+    """The whole file or none, for its owner alone. A link, unlike a rename, replaces nothing."""
+    path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    with NamedTemporaryFile(dir=path.parent) as new:
+        new.write(data)
+        new.flush()
+        os.fchmod(new.fileno(), 0o700 if executable else 0o600)
+        path.hardlink_to(new.name)
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
