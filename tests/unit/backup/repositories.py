@@ -6,15 +6,17 @@ import base64
 import hashlib
 import json
 import os
+import subprocess
 from dataclasses import fields, replace
 from pathlib import Path
 
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 from cryptography.hazmat.primitives.poly1305 import Poly1305
 
-from deploys.backup import documents
+from deploys.backup import credentials, documents
 from deploys.backup.programs.environment import FILE, Credentials
 from deploys.backup.programs.settings import Repository, Settings
+from homelab.site import Backup
 from tests.unit.operations.sandbox import tool
 
 PASSWORD = "hunter2"
@@ -36,9 +38,25 @@ def machine(folder: Path, name: str = "cp1", **changes) -> Settings:
     return replace(found, **{**own, **changes})
 
 
-def opened_by(address: Path | str, folder: Path, credentials: Credentials) -> Repository:
+def released(folder: Path) -> dict[str, Repository]:
+    """The repositories that 33e5448 wrote, as changes for :func:`machine`.
+
+    They have the site lab, and w1's volume pvc-1_photos_data, whose album/file says "old".
+    """
+    tool("restic")
+    tar = Path(__file__).parents[1] / "released/33e5448/backup.tar.gz"
+    subprocess.run(["tar", "-C", folder, "-xf", tar], check=True)
+    text, address = credentials.read_file(folder / "restic.env"), folder / "backup"
+    volumes = credentials.of_volumes(text, Backup(repository=str(address)))
+    return {
+        "cluster_repository": opened_by(address, folder / "c", credentials.of_cluster(text)),
+        "volumes_repository": opened_by(address / "volumes", folder / "v", volumes),
+    }
+
+
+def opened_by(address: Path | str, folder: Path, own: Credentials) -> Repository:
     folder.mkdir(parents=True, exist_ok=True)
-    (folder / FILE).write_text(credentials.to_json())
+    (folder / FILE).write_text(own.to_json())
     return documents.repository(str(address), folder)
 
 
