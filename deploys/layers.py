@@ -72,7 +72,7 @@ def machine_layers(run: Run, machine: Machine, etcd_initial: str | None = None) 
         found += [cni_bridge(site, machine), pod_routes(site, machine)]
         found += [programs(site, machine), timers.volumes(site, machine)]
     if machine in derived.workers(site):
-        found.append(worker_kubelet(run, machine))
+        found += [worker_kubelet(run, machine), notify_layer(site, machine)]
     if machine in derived.control_planes(site):
         found_initial = run.surveys[machine.name].etcd_initial
         initial = found_initial if etcd_initial is None else etcd_initial

@@ -12,6 +12,7 @@ from homelab.documents import apiserver
 from homelab.documents.document import Document, Layer
 from homelab.site import derived
 from homelab.site.model import Machine, Site
+from homelab.static_pods import FIND_STATIC_PODS
 from operations.etcd import etcdctl
 from operations.kubeadm import KUBECTL, SHARED_PKI
 
@@ -67,8 +68,9 @@ def settings(site: Site, machine: Machine) -> Settings:
     return replace(
         found,
         cluster_repository=repository(site.backup.repository, CLUSTER_FOLDER),
-        authorities=tuple(SHARED_PKI),
+        authorities=tuple(SHARED_PKI.split()),
         encryption=Path(apiserver.ENCRYPTION) if site.kubernetes.encrypt_secrets else None,
+        static_pods=FIND_STATIC_PODS,
         etcdctl=tuple(shlex.split(etcdctl(["127.0.0.1"]))),
         kubectl=tuple(shlex.split(KUBECTL)),
     )

@@ -66,11 +66,16 @@ def _open(address: str, text: str, key: Path | None, folder: Path) -> Restic:
 
 
 def _choose(snapshots: list[Snapshot], wanted: str | None) -> Snapshot:
-    now, sites = datetime.now(UTC), {one.host: one for one in snapshots}
+    """Of two clusters, the newer one may be an empty one, with another key for Secrets in Git."""
+    now = datetime.now(UTC)
+    last: dict[tuple[str, str], Snapshot] = {}
+    for one in snapshots:
+        last.pop((one.host, ""), None)  # the release 33e5448 wrote no tags
+        last[one.host, catalogue.tag(one, "cluster")] = one
     chosen = catalogue.by_id(snapshots, wanted, now) if wanted else retention.newest(snapshots, now)
-    if chosen is None or (len(sites) > 1 and not wanted):
-        lines = (f"\n  {n}: --snapshot {catalogue.describe(one, now)}" for n, one in sites.items())
-        raise Failure(f"name a backup:{''.join(lines)}" if sites else "the repository is empty")
+    if chosen is None or (len(last) > 1 and not wanted):
+        lines = (f"\n  {s.host}: --snapshot {catalogue.describe(s, now)}" for s in last.values())
+        raise Failure(f"name a backup:{''.join(lines)}" if last else "the repository is empty")
     print(f"The site {chosen.host}, from the backup {catalogue.describe(chosen, now)}")
     return chosen
 

@@ -88,5 +88,6 @@ def _in_shell(typed: str, known: Mapping[str, str]) -> str:
             value += _unquoted(text)
         else:
             value += re.sub(f"{ESCAPE}|{EXPANSION}", expand, text[1:-1] if text[0] == '"' else text)
+    rest = re.sub(f"{ESCAPE}|{EXPANSION}", expand, typed)
     # before a command, a pipe or & the assignment does not last
-    return value if re.match(r"[ \t]*($|[#;<>]|&&|\|\||\w+=)", typed) else ""
+    return value if re.match(r"[ \t]*($|[#;<>]|&&|\|\||\w+=)", rest) else ""

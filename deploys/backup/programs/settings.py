@@ -37,6 +37,10 @@ class Settings:
     authorities: tuple[str, ...] = ()  # the files in pki that all control planes share
     encryption: Path | None = None  # the key of the Secrets, if they are encrypted
     inventory: Path = Path("/etc/kubernetes/homelab/backup/inventory")  # the controller's files
+    kubeadm: Path = Path("/etc/kubernetes/homelab/kubeadm.yaml")
+    manifests: Path = Path("/etc/kubernetes/manifests")
+    etcd: Path = Path("/var/lib/etcd")
+    static_pods: str = ""  # the shell of homelab/static_pods.sh
     etcdctl: tuple[str, ...] = ("etcdctl",)
     kubectl: tuple[str, ...] = ("kubectl",)
 

@@ -99,7 +99,9 @@ def test_a_worker_gets_only_listed_variables(tmp_path):
     with pytest.raises(Failure, match="no keys for backup"):
         credentials.of_volumes(text, APART)
     text += "VOLUMES_AWS_SECRET_ACCESS_KEY=own\nAWS_SESSION_TOKEN=secret\n"
-    assert credentials.of_volumes(text, APART).variables == shared | {"AWS_SECRET_ACCESS_KEY": "own"}
+    assert credentials.of_volumes(text, APART).variables == shared | {
+        "AWS_SECRET_ACCESS_KEY": "own"
+    }
 
 
 def test_a_shared_account_and_a_backup_on_a_worker_get_a_warning():
