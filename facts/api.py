@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Mapping
+from typing import Any
 
 from facts import api_get, batch
 from facts.api_get import NOT_FOUND
 from facts.kubectl import ADMIN
 from homelab import shell
 
-__all__ = ["NOT_FOUND", "gets"]
+__all__ = ["NOT_FOUND", "gets", "owner"]
 _PROGRAM = shell.python("facts/api_get.py")
 # After this time no new request starts. So the last one can end before the batch's time-out, which
 # would discard all answers.
@@ -21,3 +22,9 @@ def gets(paths: Mapping[str, str], kubeconfig: str = ADMIN, seconds: int = _SECO
     """Shell that reads ``paths``, by name; :func:`facts.questions.answers` parses its output."""
     words = shlex.join(f"{name}={path}" for name, path in paths.items())
     return f"python3 -I -c {shlex.quote(_PROGRAM)} {shlex.quote(kubeconfig)} {int(seconds)} {words}"
+
+
+def owner(item: Mapping[str, Any]) -> str:
+    """The first owner that an object names, "Kind/name"; "" if it names none."""
+    owners = item["metadata"].get("ownerReferences") or ()
+    return next((f"{one['kind']}/{one['name']}" for one in owners), "")

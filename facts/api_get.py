@@ -59,6 +59,8 @@ NEEDED: dict[str, Any] = {
     "ApplicationList": {"status": {"resources": keep}},
     "DaemonSet": _WORKLOAD,
     "Deployment": _WORKLOAD,
+    "StatefulSet": {"metadata": _NAME},
+    "Job": {"metadata": _NAME},
 }  # fmt: skip
 
 

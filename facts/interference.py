@@ -46,6 +46,7 @@ class Budget(Record):
     expected: int
     healthy: int
     allowed: int
+    owner: str = ""  # "Kind/name"
 
 
 @dataclass(frozen=True)
@@ -132,6 +133,7 @@ def _budget(item: Mapping[str, Any]) -> Budget:
         expected=int(status.get("expectedPods", 0)),
         healthy=int(status.get("currentHealthy", 0)),
         allowed=int(status.get("disruptionsAllowed", 0)),
+        owner=api.owner(item),
     )
 
 

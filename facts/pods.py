@@ -15,7 +15,11 @@ from facts.kubectl import ADMIN
 from facts.questions import answers
 from facts.record import Reading, Record, mark_unread, parse_output
 
-PATHS = {"pods": "/api/v1/pods?limit=250"}
+WORKLOADS = {"DaemonSet": "apps", "Deployment": "apps", "StatefulSet": "apps", "Job": "batch"}
+PATHS = {
+    "pods": "/api/v1/pods?limit=250",
+    **{kind: f"/apis/{group}/v1/{kind.lower()}s?limit=250" for kind, group in WORKLOADS.items()},
+}
 SHARED = ("hostNetwork", "hostPID", "hostIPC")
 # Capabilities that the baseline of Kubernetes' Pod Security Standards allows a container to add:
 # https://kubernetes.io/docs/concepts/security/pod-security-standards/#baseline
@@ -52,7 +56,10 @@ class Pod(Record):
 
 @dataclass(frozen=True)
 class PodList(Reading):
+    """``owners``: those of the workloads that have one, "Job/shop/mail-1" -> "CronJob/mail"."""
+
     pods: tuple[Pod, ...] | None = None
+    owners: Mapping[str, str] | None = None
 
 
 def parse(output: list[str]) -> PodList:
@@ -63,7 +70,17 @@ def parse(output: list[str]) -> PodList:
     if failure := replies["pods"].failure:
         return PodList(unread={"pods": failure})
     items = replies["pods"].json()["items"]
-    return PodList(tuple(_pod(item) for item in items if not _has_finished(item)))
+    pods = tuple(_pod(item) for item in items if not _has_finished(item))
+    lists = {kind: reply for kind, reply in replies.items() if kind in WORKLOADS}
+    if unread := {kind: reply.failure for kind, reply in lists.items() if reply.failure}:
+        return PodList(pods, unread=unread)
+    owners = {
+        f"{kind}/{item['metadata']['namespace']}/{item['metadata']['name']}": owner
+        for kind, reply in lists.items()
+        for item in reply.json()["items"]
+        if (owner := api.owner(item))
+    }
+    return PodList(pods, owners)
 
 
 def _has_finished(item: Mapping[str, Any]) -> bool:

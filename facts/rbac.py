@@ -13,6 +13,7 @@ from facts import api
 from facts.kubectl import ADMIN
 from facts.questions import Answer, answers
 from facts.record import Reading, Record, mark_unread, parse_output
+from homelab.documents.platform import NAMESPACE
 
 _RIGHTS = "/apis/rbac.authorization.k8s.io/v1"
 _BINDINGS = ("clusterrolebindings", "rolebindings")
@@ -34,7 +35,8 @@ PATHS = {
     **{name: f"{_RIGHTS}/{name}" for name in (*_BINDINGS, *_ROLES)},
     # facts/api_get.py removes the tokens themselves
     "tokens": f"/api/v1/namespaces/kube-system/secrets?{_OF_BOOTSTRAP}",
-    "applications": "/apis/argoproj.io/v1alpha1/applications",
+    # Argo CD ignores those of other namespaces, so their status is what anybody has written
+    "applications": f"/apis/argoproj.io/v1alpha1/namespaces/{NAMESPACE}/applications",
 }
 
 

@@ -30,6 +30,7 @@ class Service(Record):
     type: str  # "ClusterIP", "NodePort", "LoadBalancer", "ExternalName"
     node_ports: tuple[int, ...]
     external: tuple[str, ...]
+    owner: str = ""  # "Kind/name"
 
 
 @dataclass(frozen=True)
@@ -64,6 +65,7 @@ def _service(item: Mapping[str, Any]) -> Service:
         type=spec["type"],
         node_ports=tuple(sorted({int(port) for port in ports if port})),
         external=tuple(dict.fromkeys(_external(spec, item.get("status") or {}))),
+        owner=api.owner(item),
     )
 
 

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from homelab.documents.cilium_config import WORKLOADS
 from homelab.documents.kept import NAMES
 from homelab.drift.finding import CLUSTER, Finding
+from homelab.drift.ownership import ownership
 from homelab.drift.view import View
 
 if TYPE_CHECKING:
@@ -22,7 +23,10 @@ def cluster_findings(view: View) -> Iterator[Finding]:
     ``kubectl drain`` refuses to evict a pod without a controller, because nothing replaces it.
     """
     powers: dict[str, set[str]] = {}
+    owned = ownership(view)
     for pod in pods_of(view):
+        if owned.in_git(pod.namespace, pod.owner):
+            continue
         if pod.owner == f"Pod/{pod.name}" and not pod.powers:
             yield Finding("pod.no-controller", CLUSTER, f"{pod.namespace}/{pod.name}",
                           "a controller that replaces it", "none", "undeclared")  # fmt: skip

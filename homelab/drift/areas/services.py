@@ -5,18 +5,29 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from homelab.drift.finding import CLUSTER, Finding
+from homelab.drift.ownership import ownership
 from homelab.drift.view import View
 from homelab.site.model import Site
 
 
 def cluster_findings(view: View) -> Iterator[Finding]:
-    """Node ports other than those of ``ingress``, and Services with an address that nodes need."""
+    """Undeclared node ports, and Services with an address that nodes need.
+
+    Kubernetes gives node ports to each LoadBalancer, so a range for these declares them too.
+    """
     services = view.cluster_fact(lambda facts: facts.services.services if facts.services else None)
     ingress, owners = view.site.ingress, _addresses(view.site)
     ports = {ingress.http_node_port, ingress.https_node_port} if ingress else set()
+    owned = ownership(view)
     for service in services or ():
         name = f"{service.namespace}/{service.name}"
-        if others := [str(port) for port in service.node_ports if port not in ports]:
+        declared = owned.in_git(service.namespace, f"Service/{service.name}", service.owner) or (
+            service.type == "LoadBalancer"
+            and view.site.network.load_balancer_range
+            and service.namespace not in owned.shared
+        )
+        others = [str(port) for port in service.node_ports if port not in ports]
+        if others and not declared:
             yield Finding("service.node-port", CLUSTER, name, "no node port",
                           f"port {', '.join(others)} on every node", "undeclared")  # fmt: skip
         for address in service.external:

@@ -1,0 +1,76 @@
+"""What Git declares is no finding, and a friend can't borrow that."""
+
+from dataclasses import replace
+
+import pytest
+
+from facts import interference, pods, rbac, services
+from facts.api_get import keep_needed
+from homelab.drift.compare import compare
+from homelab.drift.ownership import ownership
+from homelab.site import Platform
+from tests.unit.documents.document_sites import lab
+from tests.unit.drift.drift_views import view
+from tests.unit.drift.test_drift_area_objects import named, output
+from tests.unit.facts.fact_captures import capture
+
+LAB = rbac.parse(capture("rbac-lab"))
+GIT = ("DaemonSet/x/exporter", "CronJob/x/trim", "GatewayClass/home", "Cluster/x/one")
+ROOT = {"containers": [], "volumes": [{"hostPath": {"path": "/"}}]}
+BLOCKS = {"expectedPods": 1, "currentHealthy": 1, "disruptionsAllowed": 0}
+OF_GIT = {"DaemonSet/exporter", "Job/trim-1", "internet", "one-primary"}
+
+
+def item(name, owner, **more):
+    owners = [dict(zip(("kind", "name"), owner.split("/"), strict=True))]
+    return {"metadata": {"name": name, "namespace": "x", "ownerReferences": owners}, **more}
+
+
+def found(from_git, *bindings):
+    running = [item("p", o, spec=ROOT) for o in ("DaemonSet/exporter", "Job/trim-1", "Job/loop")]
+    running += [item("p", f"Cluster/{n}", spec={"containers": []}) for n in ("one", "two", "two")]
+    jobs = [item("trim-1", "CronJob/trim"), item("loop", "Job/loop")]
+    ports = {"ports": [{"nodePort": 30999}]}
+    exposed = [
+        item("internet", "GatewayClass/home", spec={"type": "NodePort", **ports}),
+        named("web", "x", spec={"type": "LoadBalancer", **ports}),
+    ]
+    budgets = [item(f"{n}-primary", f"Cluster/{n}", status=BLOCKS) for n in ("one", "two")]
+    facts = {
+        "rbac": replace(LAB, from_git=from_git, bindings=(*LAB.bindings, *bindings)),
+        "pods": pods.parse(output(pods.PATHS, pods=running, Job=jobs)),
+        "services": services.parse(output(services.PATHS, services=exposed)),
+        "interference": interference.parse(
+            output(interference.PATHS, budgets=budgets, kube_system=named("kube-system"))
+        ),
+    }
+    network = lab().network.replace(load_balancer_range="192.168.0.200-192.168.0.209")
+    seen = view({"cp1": facts}, lab().replace(platform=Platform(), network=network))
+    return {f.subject[2:] for f in compare(seen) if f.subject.startswith("x/")}
+
+
+def test_git_declares_objects_through_their_owners():
+    assert found(GIT) == {"Job/loop"}
+    assert found(("DaemonSet/y/exporter",)) == {"Job/loop", *OF_GIT}
+
+
+@pytest.mark.parametrize(
+    ("role", "subject", "shared"),
+    [("ClusterRole/edit", "Group:login:friends", True), ("Role/own", "User:a", True),
+     ("ClusterRole/edit", "ServiceAccount:x/a", True), ("ClusterRole/view", "User:a", False),
+     ("Role/leader", "ServiceAccount:x/a", False)],
+)  # fmt: skip
+def test_no_owner_counts_where_others_may_write(role, subject, shared):
+    more = {*OF_GIT, "web", "two-primary"} if shared else set()
+    assert found(GIT, rbac.Binding("x", "b", role, (subject,))) == {"Job/loop", *more}
+
+
+def test_kubeadm_does_not_share_kube_system():
+    assert "kube-system" not in ownership(view({"cp1": {"rbac": LAB}})).shared
+
+
+@pytest.mark.parametrize("kind", pods.WORKLOADS)
+def test_no_variable_of_a_workload_leaves_the_machine(kind):
+    spec = {"template": {"spec": {"containers": [{"env": [{"name": "A", "value": "secret"}]}]}}}
+    kept = str(keep_needed({"kind": f"{kind}List", "items": [item("a", "Own/er", spec=spec)]}))
+    assert ("Own" in kept, "secret" in kept) == (True, False)
