@@ -91,6 +91,16 @@ class Releases:
         why = f"{host} has no file with a SHA-256"
         raise ArtefactError(f"no release of {component} {wanted} can be used", why, FIX)
 
+    def newer_patch(self, kubernetes: str) -> str:
+        """The newest release of this minor version of Kubernetes; "" if there is no newer one.
+
+        From the file by which kubeadm resolves "stable-1.36" (cmd/kubeadm/app/util/version.go).
+        """
+        (own,) = _parse_releases([kubernetes])
+        with self._parse(f"dl.k8s.io/release/stable-{own[0]}.{own[1]}.txt", bytes.decode) as text:
+            (newest,) = _parse_releases([text.strip()])
+        return ".".join(map(str, newest)) if newest > own and newest[:2] == own[:2] else ""
+
     def sha256(self, path: str) -> str | None:
         """The file's SHA-256 in hex; None if upstream has no such file, or no checksum of it."""
         suffix = CHECKSUM_SUFFIX.get(path.partition("/")[0])

@@ -1,7 +1,8 @@
 """``python -m homelab.artefacts.relock INVENTORY``: write the lock file beside an inventory.
 
 The inventory declares the version of Kubernetes. All other versions and checksums are looked up
-upstream (:mod:`homelab.artefacts.releases`). Changes are printed to stdout, one line each.
+upstream (:mod:`homelab.artefacts.releases`). Changes are printed to stdout, one line each. A newer
+patch release of Kubernetes is only reported, on stderr.
 
 Exit codes: 0 the lock file is up to date; 1 it is not, and ``--check`` did not write it; 2 the site
 has faults, or a lookup failed: the lock file is unchanged.
@@ -10,6 +11,7 @@ has faults, or a lookup failed: the lock file is unchanged.
 from __future__ import annotations
 
 import argparse
+import shlex
 import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -46,12 +48,15 @@ def main(
         version = load_despite(chosen.inventory, IGNORED_RULES).kubernetes.version
         old = read(file) if file.exists() else Lock()
         with Progress("fetch", 2) as progress:
-            new = resolve(version, old, Releases(base, old.files, progress, pauses))
+            releases = Releases(base, old.files, progress, pauses)
+            new = resolve(version, old, releases)
         changed = text(new) != text(old)
         print("\n".join(changes(old, new)) if changed else "nothing changed")
         if changed and not chosen.check:
             with fetch.write_atomically(file) as part:
                 part.write(text(new).encode())
+        for line in _advise(chosen.inventory, version, releases, changed, chosen.check):
+            print(line, file=sys.stderr)
         return int(changed and chosen.check)
     except SiteError as error:
         return _print_failure(*map(str, error.faults))
@@ -77,6 +82,24 @@ def changes(old: Lock, new: Lock) -> Iterator[str]:
         if old.files.get(path) != new.files.get(path) and not any(v in path for v in reported):
             state = "added" if path in new.files else "removed"
             yield f"checksum of {path.rpartition('/')[2]} {state}"
+
+
+def _advise(
+    inventory: Path, version: str, releases: Releases, changed: bool, check: bool
+) -> Iterator[str]:
+    """How to take newer releases. Nothing here changes the exit code."""
+    file = shlex.quote(str(inventory))
+    lock, deploy = f"./nox -s lock -- {file}", f"pyinfra {file} deploys/cluster.py"
+    if changed:
+        yield f"To take these versions (docs/upgrade.md): {lock if check else deploy}"
+    try:
+        if newer := releases.newer_patch(version):
+            yield (
+                f"Kubernetes {newer} is released, and {inventory} declares {version}. "
+                f'To take it, write version="{newer}" there, then: {lock}'
+            )
+    except ArtefactError as error:
+        yield f"It is unknown whether Kubernetes {version} has a newer patch release: {error}"
 
 
 def _print_failure(*lines: str) -> int:

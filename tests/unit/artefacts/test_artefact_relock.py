@@ -309,3 +309,17 @@ def test_other_errors_of_the_site_stop_the_command(rack: Rack) -> None:
     assert "192.168.10.999" in rack.err
     assert "lock file" not in rack.err
     assert not rack.server.asked
+
+
+@pytest.mark.parametrize(
+    ("stable", "said"),
+    [("v1.36.10\n", 'write version="1.36.10" there, then: ./nox -s lock -- /'),
+     ("<html>", "It is unknown whether"), ("v1.36.4", ""), ("v1.36.1", "")],
+)  # fmt: skip
+def test_a_newer_patch_of_kubernetes_is_only_reported(rack, upstream, stable, said):
+    upstream.put("dl.k8s.io/release/stable-1.36.txt", stable)
+    assert rack.run() == 0
+    assert f"pyinfra {rack.inventory} deploys/cluster.py" in rack.err
+    assert (rack.run("--check"), rack.out) == (0, ["nothing changed"])
+    assert said in rack.err if said else "Kubernetes" not in rack.err
+    assert rack.written["kubernetes"] == "1.36.4"
