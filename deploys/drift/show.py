@@ -26,6 +26,7 @@ from homelab.artefacts.errors import ArtefactError
 from homelab.drift import baseline, history
 from homelab.drift.areas.reading import nothing_read
 from homelab.drift.compare import compare
+from homelab.drift.finding import with_inventory
 from homelab.drift.forms import RENDER, json_form, terminal
 from homelab.drift.report import UNKNOWN, Acceptance, Report
 from homelab.drift.rule import Severity
@@ -165,7 +166,7 @@ def run(args: Namespace, site: Site, accepted: tuple[Acceptance, ...], ask: Ask)
     now = datetime.now(UTC)
     # If one of these is unread, findings about the cluster may be missing.
     sources = {m.name for m in (*derived.control_planes(site), *derived.balancers(site))}
-    found = compare(view, SUBJECTS)
+    found = tuple(with_inventory(one, args.inventory) for one in compare(view, SUBJECTS))
     findings, pairs = baseline.apply_baseline(found, accepted, now.date(), sources)
     report = Report(
         site.name, now, time.monotonic() - start, rack(view), findings, pairs,

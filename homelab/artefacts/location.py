@@ -70,7 +70,7 @@ def resolve_checksum(artefact: Artefact, manifest_: Manifest) -> str:
     known = artefact.sha256 or (entry.sha256 if entry else None)
     if known is None:
         label = f"{artefact.name} {artefact.version}"
-        fix = "./nox -s lock -- INVENTORY looks it up"
+        fix = "look it up: ./nox -s lock -- INVENTORY"
         raise ArtefactError(f"no SHA-256 is known for {label}", artefact.why, fix)
     return known
 

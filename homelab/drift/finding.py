@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import hashlib
 import re
-from dataclasses import dataclass
+import shlex
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Literal
 
@@ -34,12 +35,19 @@ class Finding:
     diff: str = ""
     since: datetime | None = None
     cause: str = ""
+    inventory: str = field(default="INVENTORY", compare=False)  # its path, for the fix
 
     @property
     def id(self) -> str:
         """Rule, machine and subject. Baselines contain ids, so a change of the code must not change
         them."""
         return "/".join((self.rule, self.machine, slug(self.subject)))
+
+
+def with_inventory(finding: Finding, path: str) -> Finding:
+    """The finding with commands that can be pasted."""
+    actual = finding.actual.replace("-- INVENTORY", f"-- {shlex.quote(path)}")
+    return replace(finding, actual=actual, inventory=path)
 
 
 def digest(text: str) -> str:

@@ -97,7 +97,7 @@ class Report:
     @property
     def verdict(self) -> str:
         """The result in one line."""
-        machines = f"{len(self.rack)} machine" + ("" if len(self.rack) == 1 else "s")
+        machines = _count(len(self.rack), "machine")
         if self.unknown and not self.rack:
             return "drift failed: the state of the rack is unknown"
         if not self.findings:
@@ -108,11 +108,18 @@ class Report:
         numbers = {s: sum(rule_of(f).severity == s for f in known) for s in Severity}
         counts = ", ".join(f"{number} {severity}" for severity, number in numbers.items() if number)
         parts = [f"{len(known)} not as declared ({counts})"] if known else []
-        if unread := len(causes) - len(known):
-            parts.append(f"{unread} could not be read")
+        silent = sum(f.rule == "read.machine" for f in causes)
+        facts = len(causes) - len(known) - silent
+        unread = [_count(n, what) for n, what in ((silent, "machine"), (facts, "fact")) if n]
+        if unread:
+            parts.append(f"{' and '.join(unread)} could not be read")
         if effects := len(self.findings) - len(causes):
             parts.append(f"{effects} more follow from {'it' if len(causes) == 1 else 'them'}")
-        return f"{'; '.join(parts)}, on {machines}"
+        return "; ".join(parts) + (f"; the site has {machines}" if unread else f", on {machines}")
+
+
+def _count(number: int, what: str) -> str:
+    return f"{number} {what}{'' if number == 1 else 's'}"
 
 
 def sorted_findings(findings: list[Finding]) -> tuple[Finding, ...]:

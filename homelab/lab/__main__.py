@@ -150,7 +150,9 @@ def run_lab_command(lab: Lab, args: argparse.Namespace) -> int:
     if command == "deploy":
         deploy.deploy(lab, *args.options)
     elif command == "status":
-        print(status.show(lab))
+        text, code = status.read(lab)
+        print(text)
+        return code
     elif command == "ssh":
         return subprocess.run(lab.ssh_argv(args.machine, *args.words), check=False).returncode
     elif command == "logs":

@@ -15,6 +15,11 @@ from homelab.site.derived import API_PORT, BALANCED_PORT
 
 def show(lab: Lab) -> str:
     """The status as text."""
+    return read(lab)[0]
+
+
+def read(lab: Lab) -> tuple[str, int]:
+    """The status as text, and the exit code: 1 if two machines hold the VIP."""
     machines = lab.machines()
     with ThreadPoolExecutor() as pool:
         states = dict(zip(machines, pool.map(lambda m: lab.state(m.name), machines), strict=True))
@@ -42,11 +47,12 @@ def show(lab: Lab) -> str:
     port = API_PORT if holders and not planes & {*holders} else BALANCED_PORT
     # A frozen or disconnected machine keeps the address, but no client reaches it.
     rivals = [name for name in holders if name in up]
-    if len(rivals) > 1 and all(holds_vip(lab, name) for name in rivals):  # not during a move
+    split = len(rivals) > 1 and all(holds_vip(lab, name) for name in rivals)  # not during a move
+    if split:
         verdict = f"not healthy: {' and '.join(rivals)} hold the VIP, so connections fail at random"
     else:
         verdict = health(lab, port)
-    return f"{table(rows)}\n\nAPI at {VIP}:{port}: {verdict}"
+    return f"{table(rows)}\n\nAPI at {VIP}:{port}: {verdict}", int(split)
 
 
 def holds_vip(lab: Lab, name: str) -> bool:

@@ -27,6 +27,10 @@ def fix_of(finding: Finding) -> str:
     Texts from machines are quoted: otherwise the name of a file could add a command to the one that
     a person pastes.
     """
+    if finding.id == "read.fact/cluster/artefacts":  # no machine was asked; the reason has the fix
+        _, found, command = finding.actual.partition("./nox -s ")
+        if found:
+            return f"run {found}{command}"
     subject, words = finding.subject, finding.subject.split() or [""]
     mode, _, owner = finding.expected.partition(" ")
     namespace, _, name = subject.partition("/") if "/" in subject else ("", "", subject)
@@ -35,6 +39,7 @@ def fix_of(finding: Finding) -> str:
     family, table, chain, *_ = *words, "", ""
     texts = {
         "machine": finding.machine, "subject": subject, "expected": finding.expected,
+        "inventory": finding.inventory,
         # the first or the last word of the subject
         "file": words[0], "option": words[0], "address": words[0], "user": words[0],
         "setting": words[-1], "interface": words[-1], "group": words[-1],

@@ -155,7 +155,7 @@ RULES = {
                           "wrong cable", "move the cable to the declared port, or correct Nic.port "
                           "in the site file"),
     "switch.group": Rule("network", H, "the bond has less bandwidth than declared, or other VLANs",
-                         "read the missing commands with `./nox -s switch -- INVENTORY`, then "
+                         "read the missing commands with `./nox -s switch -- {inventory}`, then "
                          "add --apply to run them"),
     "switch.port": Rule("network", H, "the switch has no port with the declared name",
                         "correct Nic.port in the site file"),

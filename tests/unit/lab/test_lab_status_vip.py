@@ -23,3 +23,4 @@ def test_only_a_reachable_second_holder_is_a_fault(monkeypatch, state, verdict):
         addresses=lambda _: f"2: eth0    inet {plan.VIP}/32 scope link eth0",
     )
     assert verdict in status.show(lab)
+    assert status.read(lab)[1] == (state == "up")
