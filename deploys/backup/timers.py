@@ -1,4 +1,4 @@
-"""When the backups and their drill run, for how long, and how old their last success may be."""
+"""When the backups and their drills run, for how long, and how old their last success may be."""
 
 from __future__ import annotations
 
@@ -37,13 +37,12 @@ BACKUP = Job(
 )
 DRILL = Job(
     "homelab-drill",
-    "Check the repositories, and restore from them as a test",
+    "Check the cluster's backups, and restore the newest one as a test",
     command("drill"),
     _at("Sun 12:00"),
-    limit="12h",
-    again="1h",
+    limit="2h",
+    again="10min",
     oldest=WEEKLY,
-    tries=2,
     service_lines="Nice=10",
 )
 VOLUMES = Job(
@@ -60,18 +59,31 @@ VOLUMES = Job(
     # the applications also go on if the program was killed
     service_lines=f"Nice=10\nExecStopPost=-{command('volumes')} resume\n{WITHOUT_KEYS}",
 )
-OF_CLUSTER, OF_VOLUMES = (BACKUP, DRILL), (VOLUMES,)
-ALL = (*OF_CLUSTER, *OF_VOLUMES)
+VOLUMES_DRILL = Job(
+    "homelab-volumes-drill",
+    "Check the backups of volumes, and read one claim's as a test",
+    f"{command('volumes')} drill",
+    _at("Sun 13:00"),  # it locks the repository, so between two backups of the cluster
+    limit="12h",
+    again="1h",
+    oldest=WEEKLY,
+    tries=2,
+    service_lines="Nice=10",
+)
+OF_CLUSTER, OF_VOLUMES = (BACKUP, DRILL), (VOLUMES, VOLUMES_DRILL)
 
 
 def jobs(site: Site, machine: Machine) -> tuple[Job, ...]:
     """Those that ``machine`` has."""
     if site.backup is None or machine not in derived.nodes(site):
         return ()
-    return (
-        *(OF_CLUSTER if machine in derived.control_planes(site) else ()),
-        *(OF_VOLUMES if site.backup.volumes else ()),
-    )
+    planes = derived.control_planes(site)
+    wanted = {
+        **dict.fromkeys(OF_CLUSTER, machine in planes),
+        VOLUMES: site.backup.volumes,
+        VOLUMES_DRILL: site.backup.volumes and machine == planes[0],
+    }
+    return tuple(one for one in wanted if wanted[one])
 
 
 def cluster(site: Site, machine: Machine) -> Layer:
@@ -84,9 +96,14 @@ def volumes(site: Site, machine: Machine) -> Layer:
     return _layer(site, machine, "volumes", OF_VOLUMES, VOLUMES_FOLDER)
 
 
-def _layer(site: Site, machine: Machine, name: str, own: tuple[Job, ...], folder: str) -> Layer:
+def _layer(site: Site, machine: Machine, name: str, known: tuple[Job, ...], folder: str) -> Layer:
     """A machine without these jobs also loses the ``folder`` with their credentials."""
-    if set(own).isdisjoint(jobs(site, machine)):
-        return Layer(name, (), activate=job.stop(own), absent=(folder, *job.paths(own)))
-    activate = f"set -e\n{job.start(own)}"
-    return Layer(name, job.documents(site, own), activate=activate, units=job.timers(own))
+    own = [one for one in known if one in jobs(site, machine)]
+    others = [one for one in known if one not in own]
+    return Layer(
+        name,
+        job.documents(site, own),
+        activate=f"set -e\n{job.stop(others)}{job.start(own)}",
+        absent=job.paths(others) if own else (folder, *job.paths(others)),
+        units=job.timers(own),
+    )

@@ -94,10 +94,12 @@ def start(jobs: Sequence[Job]) -> str:
 
 def stop(jobs: Sequence[Job]) -> str:
     """Shell that ends jobs whose :func:`paths` were deleted, also those that wait for a retry."""
+    if not jobs:
+        return ""
     names = " ".join(f"{job.name}.{kind}" for kind in ("timer", "service") for job in jobs)
     lines = [f"systemctl {verb} {names} 2>/dev/null || :" for verb in ("stop", "reset-failed")]
     lines += [f"rm -f {STAMPS}/{job.name}.*" for job in jobs]
-    return "\n".join([*(lines if jobs else ()), "systemctl daemon-reload\n"])
+    return "\n".join([*lines, "systemctl daemon-reload\n"])
 
 
 def paths(jobs: Sequence[Job]) -> tuple[str, ...]:

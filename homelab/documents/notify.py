@@ -16,6 +16,7 @@ RECEIVER = "/etc/kubernetes/homelab/notify"  # curl's options, from the controll
 PROGRAM = "/usr/local/lib/homelab/notify"
 DRIFT, ALERTS, WORKERS = "homelab-watch-drift", "homelab-watch-alerts", "homelab-watch-workers"
 _BACKUP = ("homelab-backup", "homelab-drill")
+_VOLUMES = ("homelab-volumes", "homelab-volumes-drill")
 
 
 def program(watcher: str) -> str:
@@ -73,7 +74,7 @@ def _watcher(name: str, command: str, what: str, again: str, when: str) -> Job:
 
 
 JOBS = {name: _watcher(name, program(name), *rest) for name, rest in WATCHERS.items()}
-_SERVICES = (renewal.NAME, serving.JOB.name, *_BACKUP, "homelab-volumes", *WATCHERS)
+_SERVICES = (renewal.NAME, serving.JOB.name, *_BACKUP, *_VOLUMES, *WATCHERS)
 _ALL = (RECEIVER, PROGRAM, *map(program, WATCHERS), *map(_drop_in, _SERVICES))
 
 # Not OnFailure=: systemd 252 starts that unit only after the last automatic restart, and these

@@ -33,7 +33,7 @@ def test_systemd_accepts_the_units(tmp_path: Path) -> None:
             file.parent.mkdir(exist_ok=True)
             file.write_text(re.sub(r"/usr/local/\S+|{command}", "/bin/true", document.text))
     services = sorted(tmp_path.glob("*.service"))
-    assert len(services) == 8
+    assert len(services) == 9
     for file in services:
         assert re.search(r"\nTimeoutStartSec=\d.*\nRestart=on-failure\n", file.read_text())
         assert Path(f"{file}.d/notify.conf").exists()
