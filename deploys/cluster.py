@@ -10,8 +10,8 @@ import pyinfra
 from pyinfra import host
 
 from deploys.backup import choice, restore
+from deploys.backup import steps as backup
 from deploys.kubernetes import (
-    cluster_backup,
     first_control_plane,
     health,
     join,
@@ -23,7 +23,6 @@ from deploys.kubernetes import (
     renewal,
     rolling,
     upgrade,
-    volumes,
 )
 from deploys.machine import balancer, base, network_change, node
 from deploys.run import this_machine, this_run
@@ -59,10 +58,9 @@ def main() -> None:
         balancer.apply_balancer(run, machine)
     if machine in derived.control_planes(site):
         first_control_plane.install_timers(run, machine)
-        cluster_backup.install_backup(run, machine)
-        notify.install_messages(run, machine)
     if machine in derived.nodes(site):
-        volumes.install_backup(run, machine)
+        backup.install(run, machine)
+        notify.install_messages(run, machine)
     if machine in run.members:
         renewal.renew_expired(run, machine)
 
@@ -177,6 +175,9 @@ def main() -> None:
         stage.note_stage(name="Stage: platform")
         if machine == run.anchor:
             platform.install_platform(run)
+    if site.backup:
+        stage.note_stage(name="Stage: first backups")
+        backup.first_backups(run, machine)
     if run.snapshot and machine == run.anchor:
         restore.finish()
     if machine == run.anchor:

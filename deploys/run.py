@@ -25,8 +25,8 @@ from pyinfra.api.host import Host
 from pyinfra.context import ctx_host, ctx_state
 
 from deploys import failure, layers, packages
+from deploys.backup.steps import read_environment
 from deploys.contact import POWER, RUN_AGAIN, Contact
-from deploys.kubernetes.cluster_backup import read_environment
 from deploys.progress import Clock
 from facts.etcd import Etcd
 from facts.layer import Layers, LayerState, differences
@@ -245,7 +245,7 @@ def _start_run(strict: bool, restores: bool) -> Run:
             if holders
             else layers.new_encryption_key()
         )
-    if site.backup is not None:
+    if strict and site.backup is not None:
         run.backup_environment = read_environment(site)
     states = ask_all(
         hosts,

@@ -9,7 +9,7 @@ from pyinfra.api import FunctionCommand, StringCommand, operation
 
 from homelab.preflight.survey import RESTORING
 from operations.kubeadm import OWN_KUBECTL
-from operations.step import AGAIN, or_else, step_script
+from operations.step import AGAIN, step_script
 from operations.wipe import BEGIN, WIPE
 
 
@@ -70,9 +70,6 @@ def pin_backup(make: Callable[[], bool]) -> Generator[FunctionCommand, None, Non
 
 
 @operation()
-def finish(script: str, record: str) -> Generator[StringCommand, None, None]:
-    """Run the script that backs up, and delete the ``record`` of the unfinished restore."""
-    text = "the cluster is restored, but has no new backup. Then: systemctl restart homelab-backup"
-    yield StringCommand(
-        step_script(f"trap 'rm -f {record}' EXIT", or_else(script, f"echo {shlex.quote(text)}"))
-    )
+def finish(record: str) -> Generator[StringCommand, None, None]:
+    """Delete the file of :func:`begin`."""
+    yield StringCommand(f"rm -f {record}")

@@ -16,10 +16,9 @@ from typing import Any
 from pyinfra import host, inventory
 from pyinfra.api import StringCommand
 
-from deploys.backup import documents
+from deploys.backup import documents, secret_files
 from deploys.backup.programs import Failure
 from deploys.backup.programs.settings import Settings
-from deploys.kubernetes.cluster_backup import archived_files
 from deploys.run import Run
 from homelab import shell
 from homelab.documents.document import Document
@@ -30,7 +29,7 @@ SECONDS = 1800
 
 def look(run: Run, *words: str) -> Any:
     """What ``restore WORDS`` says on the first control plane. Failure if it says nothing."""
-    files = archived_files(run.site, run.backup_environment, Path(host.data.site_file))
+    files = secret_files.cluster_files(run.site, run.backup_environment, Path(host.data.site_file))
     script, tar = question(documents.settings(run.site, run.anchor), files.documents, *words)
     return ask(run.anchor.name, script, tar)
 

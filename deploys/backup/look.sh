@@ -20,12 +20,13 @@ if [ -n "$missing" ]; then
 	printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >no-hooks
 	apt() {
 		apt-get -qq -c no-hooks -o Dir::State::Lists="$folder/lists" -o Dir::Cache="$folder" \
-			-o Dir::Log="$folder" -o Debug::NoLocking=true -o Acquire::Languages=none "$@" >apt.log 2>&1
+			-o Dir::Log="$folder" -o Acquire::Languages=none "$@" >apt.log 2>&1
 	}
 	apt update || :
-	# shellcheck disable=SC2086 # a list of words
-	apt install --download-only --no-install-recommends $missing || { tail -n 3 apt.log >&2; exit 1; }
-	for package in archives/*.deb; do dpkg-deb --extract "$package" root; done
+	# shellcheck disable=SC2046,SC2086 # lists of words
+	apt install --simulate --no-install-recommends $missing &&
+		apt download $(awk '$1 == "Inst" { print $2 }' apt.log) || { tail -n 3 apt.log >&2; exit 1; }
+	for package in ./*.deb; do dpkg-deb --extract "$package" root; done
 	export PATH="$PATH:$folder/root/usr/bin"
 	export LD_LIBRARY_PATH="$folder/root/usr/lib/x86_64-linux-gnu:$folder/root/lib/x86_64-linux-gnu"
 	for library in "$folder"/root/usr/lib/python3.*; do # the rest of it, beside python3-minimal

@@ -15,7 +15,6 @@ from deploys.backup import choice, documents
 from deploys.backup.look import ask
 from deploys.backup.programs import Failure, archive, catalogue
 from deploys.backup.programs import restore as program
-from deploys.backup.programs.backup import NOT_PRUNED
 from deploys.backup.programs.settings import Settings
 from deploys.kubernetes.join import token_id
 from deploys.run import Run
@@ -68,12 +67,7 @@ def forget_nodes(run: Run) -> None:
 
 
 def finish() -> None:
-    """From here on "latest" is the restored cluster, with its version and keys."""
-    restore.finish(
-        name="Restore: a backup of the restored cluster",
-        script=f"{BACKUP} || [ $? = {NOT_PRUNED} ]",
-        record=choice.RECORD,
-    )
+    restore.finish(name="Restore: forget the chosen backup", record=choice.RECORD)
 
 
 def keep_way_back(run: Run) -> None:

@@ -21,7 +21,7 @@ from deploys.backup.programs import etcd_file
 from deploys.backup.programs.environment import FILE, Credentials
 from deploys.kubernetes.cluster_backup import INVENTORY, archived_files, backup_layer
 from homelab.documents import apiserver
-from homelab.documents.backup import ENVIRONMENT, NOT_PRUNED, PROGRAMS, RESTIC
+from homelab.documents.backup import NOT_PRUNED, PROGRAMS, RESTIC
 from homelab.documents.document import Document
 from homelab.site import Backup, Site
 from operations.etcd import PKI, etcdctl
@@ -275,20 +275,21 @@ def test_only_a_wrong_password_is_replaced(plane: Machine, tmp_path: Path) -> No
     """The machine may have the last copy of the right one."""
     key = tmp_path / "key"
     key.touch()
+    (tmp_path / "site.py").touch()
     declared = lab(backup=Backup(repository="sftp:backup@nas:/srv/backup", ssh_key=str(key)))
 
     def deploy(password: str) -> str:
         layer = archived_files(declared, f"RESTIC_PASSWORD={password}\n", tmp_path / "site.py")
         return plane.sh(apply_script(layer), stdin=pack_documents(layer.documents)).err
 
-    assert "opens the repository" in deploy("edited")
-    plane.does(f"mv {REPOSITORY} /srv/away")
-    assert "can't be opened now" in deploy("edited")
-    plane.does(f"mv /srv/away {REPOSITORY}")
-    assert plane.read(ENVIRONMENT) == "RESTIC_PASSWORD=hunter2\n"
-    plane.write(ENVIRONMENT, "RESTIC_PASSWORD=wrong\n", 0o600)
+    assert "does not open" in deploy("edited")
+    plane.does(f"mv {REPOSITORY} /srv/away; ln -s {REPOSITORY} {REPOSITORY}")  # no answer
+    assert "the old one stays" in deploy("edited")
+    plane.does(f"rm {REPOSITORY}; mv /srv/away {REPOSITORY}")
+    assert plane.read(CREDENTIALS.path) == CREDENTIALS.text
+    plane.write(CREDENTIALS.path, Credentials(("wrong",)).to_json(), 0o600)
     assert deploy("hunter2") == ""
-    assert plane.read(ENVIRONMENT) == "RESTIC_PASSWORD=hunter2\n"
+    assert plane.read(CREDENTIALS.path) == CREDENTIALS.text
 
 
 def test_before_an_upgrade_another_control_plane_saves_the_data(

@@ -8,8 +8,9 @@ from pathlib import Path
 
 import pytest
 
+from deploys.backup import credentials
 from homelab.documents import apiserver
-from homelab.documents.backup import PROGRAMS
+from homelab.documents.backup import PROGRAMS, RESTIC
 from homelab.preflight.survey import CLAIM
 from homelab.site import derived
 from tests.e2e.support.blank import replace_machines
@@ -42,6 +43,16 @@ def repository(rig: Rig) -> Iterator[None]:
     done = deploy(rig, "backup-removed")
     assert done.returncode == 0, done.output[-3000:]
     rig.root(worker, "rm -r /home/vagrant/backup")
+
+
+def test_the_deploy_makes_the_first_backup_and_no_worker_can_open_it(rig):
+    assert "/controller.json" in rig.root(rig.control_planes[0], f"{RESTIC} ls latest")
+    password = credentials.values(credentials.password_file(rig.site).read_text())[
+        credentials.CLUSTER
+    ]
+    files = rig.root(rig.workers[0], "find /etc/kubernetes -type f -exec cat {} +")
+    assert '"passwords"' in files
+    assert password not in files
 
 
 def by_timer(rig, machine):
@@ -167,3 +178,13 @@ def test_stolen_keys_are_worth_nothing_after_a_restore_with_new_ones(rig: Rig) -
     assert again.returncode == 0, again.output[-3000:]
     assert not changes(again).made
     assert until_clean(rig, SETTLED_S).ids == set()
+
+
+@pytest.mark.long
+def test_a_deploy_makes_a_lost_repository_again(rig):
+    first = rig.control_planes[0]
+    rig.root(rig.workers[-1], "rm -r /home/vagrant/backup")
+    done = deploy(rig, "repository-lost")
+    assert done.returncode == 0, done.output[-3000:]
+    assert len(rig.root(first, f"{PROGRAMS['backup']} --list").splitlines()) == 1
+    rig.root(first, f"{RESTIC}-volumes cat config")

@@ -105,6 +105,7 @@ def _declared(run: Run, machine: Machine, survey: list[str]) -> list[Answer]:
         (TrafficProven().command(), run.declaration),
         ("cat /etc/kubernetes/admin.conf", KUBECONFIG),
         (Nodes().command(), nodes(site)),
+        ("repository status", "[]"),
         (DnsPlaces().command(), "\n".join(m.name for m in derived.nodes(site)[:2])),
     ]
     if machine in derived.nodes(site):

@@ -115,7 +115,8 @@ def test_a_restore_begins_with_the_backup(tmp_path: Path) -> None:
         "Restore: forget the workers and tokens of the backup",
         "Control planes: cp2, etcd learner announced",
         "Workers: join",
-        "Restore: a backup of the restored cluster",
+        "Backup: the first one",
+        "Restore: forget the chosen backup",
     ]
     assert [name for name in steps if name in wanted] == wanted
     kept = tmp_path / ".homelab/lab/restic.env"

@@ -21,7 +21,6 @@ def main(settings: Settings, argv: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="backup", description=__doc__)
     parser.add_argument("--without-quorum", action="store_true", help="save a dead cluster's data")
     add = parser.add_mutually_exclusive_group().add_argument
-    add("--first", action="store_true", help="only if this cluster has no backup yet")
     add("--pin", action="store_true", help="keep this backup until --unpin")
     add("--unpin", metavar="ID", help="let a pinned backup expire like all others")
     add("--list", action="store_true", help="print all backups of this site")
@@ -36,7 +35,7 @@ def main(settings: Settings, argv: list[str]) -> int:
         print(f"{one.short_id} is not pinned any more; restic gives a changed snapshot a new id")
     elif asked.pin:
         print(f"pinned snapshot {pin(settings, restic, 'by-hand', quorum)}")
-    elif not (asked.first and _has_backup(settings, restic, now)):
+    else:
         _back_up(settings, restic, quorum)
     return 0
 
@@ -50,12 +49,6 @@ def pin(settings: Settings, restic: Restic, why: str, quorum: bool) -> str:
     ):
         archive.fetch(settings, restic, snapshot, folder)
     return snapshot
-
-
-def _has_backup(settings: Settings, restic: Restic, now: datetime) -> bool:
-    ca = archive.digest((settings.pki / "ca.crt").read_text())
-    own = (one for one in restic.snapshots(settings.site) if catalogue.tag(one, "ca") == ca)
-    return retention.newest(own, now) is not None
 
 
 def _back_up(settings: Settings, restic: Restic, quorum: bool) -> None:

@@ -13,6 +13,7 @@ from deploys.backup.programs import archive, backup, drill, restore
 from homelab.documents.kubeadm_config import RunSecrets, cluster_documents
 from homelab.documents.traits import Traits
 from tests.unit.backup.control_plane import Plane, etcd_snapshot
+from tests.unit.backup.repositories import released
 from tests.unit.documents.document_sites import lab
 
 DAYS = [f"2020-01-{when}:00:00" for when in ("01 12", "01 13", "02 12", "03 12")]
@@ -79,7 +80,6 @@ def test_a_backup_is_pinned_and_unpinned(plane):
     assert "pinned" in plane.run(backup, "--list")[1]
     assert plane.run(backup, "--unpin", "")[0] == 1
     assert plane.run(backup, "--unpin", pinned)[0] == 0
-    assert plane.run(backup, "--first") == (0, "")
     assert ["pinned" in one.tags for one in plane.restic.snapshots()] == [False]
 
 
@@ -130,6 +130,12 @@ def test_an_untagged_backup_is_compared_by_its_objects_not_by_its_lock_file(plan
     said = plane.run(restore, "read", made, json.dumps(declared))[1]
     assert "need version=1.35.2, podSubnet=10.1.0.0/16, cni=bridge" in said
     assert not (plane.settings.state / restore.FOLDER).exists()
+
+
+def test_a_repository_of_the_release_is_restored(plane, tmp_path):
+    plane.settings = replace(plane.settings, **released(tmp_path))
+    assert plane.show()["archive"]["objects"] == 1
+    assert plane.run(restore, "read", "latest", json.dumps({archive.ENCRYPTS: "True"})) == (0, "")
 
 
 def test_a_version_fits_if_an_upgrade_leads_to_it():
