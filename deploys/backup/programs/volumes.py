@@ -94,7 +94,7 @@ def present(settings: Settings) -> list[Volume]:
 
 def back_up(settings: Settings, folders: list[str], allow_anew: bool) -> None:
     """The failure of one volume does not cost the others their backup."""
-    restic, failed, undecided = Restic(settings.volumes_repository), [], []
+    restic, failed, undecided = Restic(settings.volumes_repository), list[str](), list[str]()
     with locked(settings):
         pods.resume(settings)
         for name in folders or names(settings):
