@@ -77,6 +77,11 @@ def conclusion(site: Site, file: str) -> tuple[str, str]:
             f" Warning: network.dhcp_range has the address of {', '.join(leased)}; reserve it in"
             " the router, or another device may get it."
         )
+    if site.platform and site.kubernetes.cni == "bridge":
+        valid += (
+            ' Warning: kubernetes.cni "bridge" ignores NetworkPolicies, so every pod, also a'
+            " friend's, reaches all applications and your LAN; see docs/migrate-to-cilium.md."
+        )
     if problem := versions.too_old(site.kubernetes.version):
         verdict = f"{valid} This version {problem}: {versions.UPGRADE}. Then:"
         return verdict, f"./nox -s check -- {inventory}"

@@ -1,4 +1,4 @@
-# There is no password. Instead, only pods in namespaces with the label valkey=client can connect.
+# Only pods in namespaces with the label valkey=client can connect.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: clients}

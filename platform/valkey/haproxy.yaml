@@ -18,6 +18,9 @@ spec:
         - name: haproxy
           image: docker.io/library/haproxy:3.0.31
           command: [haproxy, -W, -db, -f, /settings/haproxy.cfg]
+          env:
+            - name: PASSWORD
+              valueFrom: {secretKeyRef: {name: password, key: password}}
           resources:
             requests: {cpu: 10m, memory: 50Mi}
             limits: {memory: 300Mi}

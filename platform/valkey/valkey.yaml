@@ -1,5 +1,6 @@
 # Valkey, the successor of Redis: a primary with two replicas, each with its data on another machine.
-# Applications use valkey.valkey:6379.
+# Applications use valkey.valkey:6379. No pod starts without the Secret `password`, which you
+# make in secrets/: see docs/platform.md of the toolkit.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: valkey}
@@ -27,9 +28,12 @@ spec:
         - name: valkey
           image: docker.io/valkey/valkey:8.1.12
           command: [sh, /scripts/start.sh, valkey]
+          env:
+            - name: REDISCLI_AUTH
+              valueFrom: {secretKeyRef: {name: password, key: password}}
           resources:
             requests: {cpu: 50m, memory: 100Mi}
-            limits: {memory: 1Gi}
+            limits: {memory: 1Gi}  # twice maxmemory of start.sh: saving copies the pages that change
           readinessProbe:
             tcpSocket: {port: 6379}
           securityContext:
@@ -42,6 +46,9 @@ spec:
         - name: sentinel
           image: docker.io/valkey/valkey:8.1.12
           command: [sh, /scripts/start.sh, sentinel]
+          env:
+            - name: REDISCLI_AUTH
+              valueFrom: {secretKeyRef: {name: password, key: password}}
           resources:
             requests: {cpu: 10m, memory: 20Mi}
             limits: {memory: 100Mi}

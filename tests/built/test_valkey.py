@@ -8,9 +8,11 @@ import pytest
 
 from homelab.artefacts import starter
 from homelab.lab.recipes.recipe import newer_debian
-from tests.unit.operations.sandbox import Machine, Sandbox, wait_until
+from tests.unit.operations.sandbox import Machine, Sandbox, tool, wait_until
 
 ADDRESSES = ("10.96.0.10", "10.96.0.11", "10.96.0.12")
+PASSWORD = "k7$Qm#2&v%X/p+9=`id`"
+RELEASED = Path(__file__).parents[1] / "unit/released/33e5448/valkey-start.txt"
 PATIENCE_S = 300  # the Sentinels may need several elections
 # Debian 12 has no Valkey, so the one of Debian 13 runs with its own libraries.
 PROGRAM = """\
@@ -22,9 +24,13 @@ START = """\
 export HOSTNAME=valkey-{number} SENTINEL_SERVICE_HOST={other}
 export VALKEY_0_SERVICE_HOST={0} VALKEY_1_SERVICE_HOST={1} VALKEY_2_SERVICE_HOST={2}
 for role in valkey sentinel; do
-    while :; do sh /start.sh $role; sleep 1; done >>/var/log/$role 2>&1 &
+    while :; do
+        (. /secret; exec sh /start.sh $role) & echo $! >/run/$role.pid
+        wait; sleep 1
+    done >>/var/log/$role 2>&1 &
 done
 """
+PROXY = "10.96.0.20"
 
 
 @pytest.fixture
@@ -38,8 +44,13 @@ def pods(sandbox: Sandbox, tmp_path: Path) -> list[Machine]:
         assert sandbox.run("mount", "--bind", str(programs), str(pod.root / "srv")).code == 0
         pod.program("valkey-server", PROGRAM.format(f'valkey-server "$@" --bind {pod.address}'))
         pod.program("valkey-cli", PROGRAM.format('valkey-cli "$@"'))
-        pod.write("/start.sh", (starter.FOLDER / "valkey/start.sh").read_text())
+        declare(pod, PASSWORD)
     return pods
+
+
+def declare(pod: Machine, password: str) -> None:
+    pod.write("/start.sh", (starter.FOLDER / "valkey/start.sh").read_text())
+    pod.write("/secret", f"export REDISCLI_AUTH='{password}'\n")
 
 
 def start(pods: list[Machine]) -> None:
@@ -49,7 +60,7 @@ def start(pods: list[Machine]) -> None:
 
 
 def ask(pod: Machine, command: str) -> str:
-    return pod.sh(f"timeout 5 valkey-cli -h {pod.address} {command}").out.strip()
+    return pod.sh(f". /secret; timeout 5 valkey-cli -h {pod.address} {command}").out.strip()
 
 
 def have_the_word(pods: list[Machine]) -> bool:
@@ -72,3 +83,58 @@ def test_an_empty_primary_is_copied_by_nobody(pods: list[Machine]) -> None:
     first.does("pkill -9 -f [s]tart.sh; pkill -9 -f [v]alkey-server; rm -r /data/*")
     start(pods)
     wait_until(lambda: have_the_word(pods), "the first pod has copied it", PATIENCE_S)
+
+
+def start_haproxy(pod: Machine) -> None:
+    settings = (starter.FOLDER / "valkey/haproxy.cfg").read_text()
+    pod.write("/haproxy.cfg", settings.replace("bind :", f"bind {PROXY}:"))
+    services = " ".join(f"VALKEY_{n}_SERVICE_HOST={one}" for n, one in enumerate(ADDRESSES))
+    pod.does(f". /secret; {services} PASSWORD=$REDISCLI_AUTH {tool('haproxy')} -D -f /haproxy.cfg")
+
+
+def test_running_pods_get_a_password_and_another_one(pods: list[Machine], sandbox: Sandbox) -> None:
+    """They begin with the script of 33e5448, and restart one after the other."""
+    for pod in pods:
+        pod.write("/start.sh", RELEASED.read_text())
+        pod.write("/secret", "")
+    start(pods)
+    wait_until(lambda: ask(pods[0], "set word kept") == "OK", "the first pod writes", PATIENCE_S)
+    wait_until(lambda: all(map(knows_the_replicas, pods)), "Sentinels know all pods", PATIENCE_S)
+
+    def work_together() -> bool:
+        linked = sum("master_link_status:up" in ask(pod, "info replication") for pod in pods)
+        quorums = [ask(pod, "-p 26379 sentinel ckquorum main") for pod in pods]
+        return linked == 2 and all(said.startswith("OK 3 ") for said in quorums)
+
+    for password in ("the-first-one", PASSWORD):
+        for pod in reversed(pods):
+            declare(pod, password)
+            pod.does("kill $(cat /run/*.pid); sleep 2")
+            wait_until(lambda pod=pod: ask(pod, "ping") == "PONG", "it is back", PATIENCE_S)
+        wait_until(work_together, "replicas and Sentinels are connected", PATIENCE_S)
+        assert have_the_word(pods)
+
+    sandbox.machine("haproxy", PROXY)
+    start_haproxy(pods[0])
+
+    def writes() -> bool:
+        """Before its first checks, HAProxy takes the pods in turn."""
+        return all(ask(pods[0], f"-h {PROXY} set other word") == "OK" for _ in pods)
+
+    wait_until(writes, "HAProxy forwards to the primary")
+    for pod in pods:
+        assert ask(pod, "config get maxmemory").split()[1] == str(512 * 2**20)
+        for port in (6379, 26379):
+            for login in ("", "REDISCLI_AUTH=the-first-one"):
+                said = pod.sh(f"{login} valkey-cli -h {pod.address} -p {port} ping")
+                assert "NOAUTH" in said.out + said.err
+        assert PASSWORD not in pod.sh("cat /var/log/* /proc/[0-9]*/cmdline").out
+    assert ask(pods[0], f"-h {PROXY} get word") == "kept"  # after its checks of all pods
+
+
+@pytest.mark.parametrize("password", ["", "two words", "line\n", 'a"b', "a\\b"])
+def test_a_password_that_would_be_misread_is_refused(machine: Machine, password: str) -> None:
+    declare(machine, password)
+    said = machine.sh(". /secret; sh /start.sh valkey")
+    assert said.code == 1
+    assert "the Secret valkey/password needs" in said.err
