@@ -12,6 +12,12 @@ refuse() { # REASON…
 # shellcheck disable=SC2086 # a list of words
 output=$($kubectl wait --for=condition=Ready --timeout="${seconds}s" $others 2>&1) || refuse "$output"
 output=$(eval "$cordon" 2>&1) || refuse "$output"
+# Neither a friend's pod without a controller nor a friend's budget may stop it: docs/login.md.
+friends=$($kubectl get namespaces -l homelab/friends=true -o name) || refuse 'the API does not answer'
+for namespace in $friends; do
+	output=$($kubectl -n "${namespace#*/}" delete pods --field-selector="spec.nodeName=$node" \
+		--ignore-not-found --grace-period=30 --timeout="${seconds}s" 2>&1) || refuse "$output"
+done
 output=$($kubectl drain "$node" --ignore-daemonsets --delete-emptydir-data --timeout="${seconds}s" 2>&1) &&
 	exit 0
 budgets=$($kubectl get poddisruptionbudgets --all-namespaces --no-headers -o custom-columns=\

@@ -4,6 +4,7 @@ kind: Cluster
 metadata:
   name: database
   namespace: login
+  annotations: {argocd.argoproj.io/sync-options: "Prune=false,Delete=false"}
 spec:
   instances: 2
   imageName: ghcr.io/cloudnative-pg/postgresql:17.12-minimal-trixie

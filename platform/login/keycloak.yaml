@@ -1,4 +1,6 @@
-# Keycloak. The first login is `admin` with the password of the database:
+# Keycloak. Its admin pages are at http://localhost:8080 while this runs:
+#   kubectl -n login port-forward service/keycloak 8080:80
+# The first login is `admin` with the password of the database:
 #   kubectl -n login get secret database-app -o go-template='{{.data.password | base64decode}}'
 # Make an administrator of your own there, and delete this one.
 apiVersion: apps/v1
@@ -23,12 +25,26 @@ spec:
           labelSelector:
             matchLabels: {app: keycloak}
       securityContext: {runAsNonRoot: true, runAsUser: 1000}
+      initContainers:
+        - name: protect
+          image: ghcr.io/cloudnative-pg/postgresql:17.12-minimal-trixie
+          command: [psql, --no-psqlrc, --set=ON_ERROR_STOP=1, --file=/protect/protect.sql]
+          args: ["postgresql://keycloak@database-rw/keycloak?connect_timeout=10"]
+          env:
+            - name: PGPASSWORD
+              valueFrom: {secretKeyRef: &password {name: database-app, key: password}}
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: protect, mountPath: /protect}
       containers:
         - name: keycloak
           image: quay.io/keycloak/keycloak:26.8.2
-          args: [start, --import-realm]  # the realm is imported once; then it is Keycloak's
+          args: [start, --import-realm]  # a realm is imported once; then it is Keycloak's
           env:
             - {name: KC_HOSTNAME, value: "https://login.home.internal"}
+            - {name: KC_HOSTNAME_ADMIN, value: "http://localhost:8080"}
             - {name: KC_HTTP_ENABLED, value: "true"}  # the gateway has the certificate
             - {name: KC_PROXY_HEADERS, value: xforwarded}
             - {name: KC_HEALTH_ENABLED, value: "true"}
@@ -36,7 +52,7 @@ spec:
             - {name: KC_DB_URL, value: "jdbc:postgresql://database-rw/keycloak"}
             - {name: KC_DB_USERNAME, value: keycloak}
             - name: KC_DB_PASSWORD
-              valueFrom: {secretKeyRef: &password {name: database-app, key: password}}
+              valueFrom: {secretKeyRef: *password}
             - {name: KC_BOOTSTRAP_ADMIN_USERNAME, value: admin}
             - name: KC_BOOTSTRAP_ADMIN_PASSWORD
               valueFrom: {secretKeyRef: *password}
@@ -62,6 +78,8 @@ spec:
       volumes:
         - name: realm
           configMap: {name: realm}
+        - name: protect
+          configMap: {name: protect}
 ---
 apiVersion: v1
 kind: Service
@@ -82,4 +100,8 @@ spec:
   parentRefs: [{name: home, namespace: envoy-gateway-system, sectionName: https}]
   hostnames: [login.home.internal]
   rules:
-    - backendRefs: [{name: keycloak, port: 80}]
+    # Neither /admin nor the realm master: https://www.keycloak.org/server/reverseproxy
+    - matches:
+        - path: {type: PathPrefix, value: /realms/home}
+        - path: {type: PathPrefix, value: /resources}
+      backendRefs: [{name: keycloak, port: 80}]

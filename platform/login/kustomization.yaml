@@ -5,7 +5,11 @@ resources:
   - database.yaml
   - keycloak.yaml
   - friends.yaml
+  - rules.yaml
 configMapGenerator:
   - name: realm
     namespace: login
-    files: [home.json]
+    files: [master-realm.json, home-realm.json=home.json]  # only with such names is master imported first
+  - name: protect
+    namespace: login
+    files: [protect.sql]
