@@ -12,6 +12,7 @@ from facts import api
 from facts.kubectl import ADMIN
 from facts.questions import answers
 from facts.record import Reading, mark_unread, parse_output
+from homelab.documents import keep_data
 from homelab.documents.platform import NAME, NAMESPACE
 
 # The annotation of a namespace that a deploy has made, with the installed version, or with BEGUN.
@@ -19,16 +20,18 @@ INSTALLED, BEGUN = "homelab/installed", "begun"
 PATHS = {
     "namespace": f"/api/v1/namespaces/{NAMESPACE}",
     "root": f"/apis/argoproj.io/v1alpha1/namespaces/{NAMESPACE}/applications/{NAME}",
+    **keep_data.PATHS,
 }
 
 
 @dataclass(frozen=True)
 class Platform(Reading):
     """``installed``: the version that a deploy has installed, "" if none. ``source``: that of the
-    root Application, {} if there is none."""
+    root Application, {} if there is none. ``keeps_data``: the admission policy is as declared."""
 
     installed: str | None = None
     source: Mapping[str, Any] | None = None
+    keeps_data: bool | None = None
 
 
 def parse(output: list[str]) -> Platform:
@@ -46,13 +49,15 @@ def parse(output: list[str]) -> Platform:
         for name, reply in replies.items()
         if name not in unread
     }
-    installed = source = None
+    installed = source = keeps_data = None
     if "namespace" in found:
         annotations = found["namespace"].get("metadata", {}).get("annotations") or {}
         installed = annotations.get(INSTALLED, "").replace(BEGUN, "")
     if "root" in found:
         source = found["root"].get("spec", {}).get("source") or {}
-    return Platform(installed=installed, source=source, unread=unread)
+    if found.keys() >= keep_data.PATHS.keys():
+        keeps_data = all(found[kind].get("spec") == one for kind, one in keep_data.specs().items())
+    return Platform(installed=installed, source=source, keeps_data=keeps_data, unread=unread)
 
 
 class PlatformState(FactBase[Platform]):

@@ -12,7 +12,7 @@ from deploys.machine.node import pin_artefacts
 from deploys.run import Run
 from facts.platform import PlatformState
 from homelab.artefacts import images, location, starter
-from homelab.documents import platform
+from homelab.documents import keep_data, platform
 from homelab.site import derived
 from homelab.site.model import Site
 from operations import argo_cd, gate, objects
@@ -28,6 +28,12 @@ def install_platform(run: Run) -> None:
     site = run.site
     folder, seconds = derived.out_folder(site), max(IMAGES_S, site.timings.gate_s)
     (manifests,) = pin_artefacts(site, (starter.manifests(location.manifest(site)),))
+    objects.set_objects(
+        name="Platform: no commit deletes data",
+        manifests=keep_data.manifests(),
+        names=[],
+        are_current=lambda: bool(host.get_fact(PlatformState).keeps_data),
+    )
     argo_cd.install(
         name="Platform: Argo CD",
         manifests=manifests,

@@ -15,6 +15,14 @@ data:
         args:
           - |
             set -e
-            for file in *.sops.yaml; do
-              if [ -e "$file" ]; then echo ---; sops decrypt "$file"; fi
+            for file in * .[!.]* ..?*; do
+              [ -e "$file" ] || [ -L "$file" ] || continue
+              case $file in
+              application.yaml | README | README.md | .sops.yaml | .git* | .argocd-source*) ;;
+              *.sops.yaml) echo ---; sops decrypt "./$file" ;;
+              *)
+                echo "$file would be skipped: name each Secret NAME.sops.yaml, in no subfolder" >&2
+                exit 1
+                ;;
+              esac
             done

@@ -5,11 +5,10 @@ metadata:
   name: secrets
   namespace: argocd
   labels: {homelab/repository: this}  # the root Application adds the repository's URL and revision
-  finalizers: [resources-finalizer.argocd.argoproj.io]  # without its Application, it is deleted
 spec:
   project: default
   source: {path: secrets, plugin: {name: sops}}
   destination: {server: https://kubernetes.default.svc, namespace: default}
   syncPolicy:
-    automated: {prune: true, selfHeal: true, allowEmpty: true}
+    automated: {prune: false, selfHeal: true}  # a Secret outlasts its file
     retry: {limit: -1, refresh: true}  # it may need what another application brings

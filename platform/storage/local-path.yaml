@@ -9,7 +9,7 @@ metadata:
   annotations: {storageclass.kubernetes.io/is-default-class: "true"}
 provisioner: rancher.io/local-path
 volumeBindingMode: WaitForFirstConsumer
-reclaimPolicy: Delete
+reclaimPolicy: Delete  # by `teardown` below, which keeps the files
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -27,8 +27,18 @@ data:
     mkdir -m 0777 -p "$VOL_DIR"
   teardown: |
     #!/bin/sh
+    # The folder of a deleted claim moves to .deleted beside it, which only you empty.
     set -eu
-    rm -rf "$VOL_DIR"
+    [ -d "$VOL_DIR" ] || exec rm -f "$VOL_DIR"
+    if rmdir "$VOL_DIR" 2>/dev/null; then exit 0; fi
+    deleted=${VOL_DIR%/*}/.deleted
+    mkdir -m 0700 -p "$deleted"
+    place=$deleted/${VOL_DIR##*/} number=0
+    while [ -e "$place" ]; do
+      number=$((number + 1))
+      place=$deleted/${VOL_DIR##*/}.$number
+    done
+    mv "$VOL_DIR" "$place"
   helperPod.yaml: |
     apiVersion: v1
     kind: Pod

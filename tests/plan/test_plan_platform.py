@@ -8,14 +8,15 @@ from pathlib import Path
 import pytest
 
 from facts.platform import INSTALLED, PlatformState
-from homelab.documents import platform
+from homelab.documents import keep_data, platform
 from homelab.site import load_site
 from homelab.site.model import Site
 from tests.plan import answers
 from tests.plan.cli import pyinfra, save_kubeconfig
 
 URL = "https://git.example.org/me/platform.git"
-STEPS = ["Platform: Argo CD", "Platform: the root Application", "Platform: the first sync"]
+KEEP = "Platform: no commit deletes data"
+STEPS = [KEEP, "Platform: Argo CD", "Platform: the root Application", "Platform: the first sync"]
 TEMPLATE = """
 from homelab.site import Platform, hosts, load_site
 
@@ -36,11 +37,12 @@ def file(tmp_path: Path, rack: Path) -> Path:
     return path
 
 
-def state(site: Site) -> str:
+def state(site: Site, policy: bool) -> str:
     """The API's answers about a platform that a deploy has installed."""
     (root,) = platform.root_application(site)
     namespace = {"metadata": {"annotations": {INSTALLED: "3.2.11"}}}
     found = {"namespace": namespace, "root": root}
+    found |= {one["kind"]: one if policy else {} for one in keep_data.manifests()}
     return "\n".join(f"@@ask {n}\n{json.dumps(v)}\n@@answer 0 " for n, v in found.items())
 
 
@@ -52,13 +54,16 @@ def test_argo_cd_comes_last(tmp_path: Path, file: Path) -> None:
     assert steps.index("Health: gate") < steps.index(STEPS[0])
 
 
-def test_an_installed_platform_is_not_changed(tmp_path: Path, file: Path) -> None:
+@pytest.mark.parametrize("policy", [True, False])
+def test_an_installed_platform_gets_only_the_policy(
+    tmp_path: Path, file: Path, policy: bool
+) -> None:
     """Also with a newer toolkit: then the Git repository names the versions."""
     site = load_site(file)
     found = answers.declared(site)
     for answer in found.values():
-        answer.insert(0, (PlatformState().command(), state(site)))
+        answer.insert(0, (PlatformState().command(), state(site, policy)))
     save_kubeconfig(tmp_path, site.name)
     ran = pyinfra(tmp_path, file, found, "--dry", "--json")
     assert ran.code == 0, ran.err
-    assert not {*STEPS} & {name for name, _ in ran.changes}
+    assert {*STEPS} & {name for name, _ in ran.changes} == (set() if policy else {KEEP})
