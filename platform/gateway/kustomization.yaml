@@ -6,3 +6,5 @@ resources:
   - gateway.yaml
   - names.yaml
   #- internet.yaml
+patches:
+  - path: addresses.yaml

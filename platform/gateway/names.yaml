@@ -63,6 +63,17 @@ spec:
         - name: settings
           configMap: {name: names}
 ---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: names
+  namespace: envoy-gateway-system
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {app: names}
+---
 apiVersion: v1
 kind: Service
 metadata:

@@ -6,6 +6,7 @@ import json
 import re
 import shutil
 import subprocess
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -14,9 +15,12 @@ import yaml
 
 from deploys.kubernetes.volumes import CLASS
 from homelab.artefacts import starter
+from homelab.artefacts.verified import sha256
 from homelab.documents import platform
 from homelab.documents.apiserver import LOGIN
 from homelab.documents.volumes import VOLUMES
+from homelab.lab.errors import LabError
+from homelab.lab.paths import cache_root
 from homelab.lab.recipes import golang
 from homelab.lab.recipes.parts import ARGO_CD
 from homelab.site import Login, Platform
@@ -34,7 +38,10 @@ def folder(tmp_path: Path) -> Path:
     copy = tmp_path / "platform"
     shutil.copytree(starter.FOLDER, copy)
     manifests = starter.manifests()
-    source = Path(golang.describe(ARGO_CD, manifests.version)["Dir"]) / "manifests/install.yaml"
+    source = cache_root() / f"go/mod/{ARGO_CD}@v{manifests.version}/manifests/install.yaml"
+    with suppress(LabError):  # Go unpacks a module before it says that it is too old to build it
+        golang.describe(ARGO_CD, manifests.version)
+    assert sha256(source) == manifests.sha256
     shutil.copy(source, copy / "argo-cd")
     file = copy / "argo-cd/kustomization.yaml"
     file.write_text(file.read_text().replace(starter.url(), source.name))
@@ -77,13 +84,25 @@ def test_each_application_gets_the_sites_repository(folder: Path) -> None:
     site = lab().replace(platform=Platform(repository=URL, revision="v1"))
     file = folder / "kustomization.yaml"
     patches = platform.source(site)["kustomize"]["patches"]
-    file.write_text(f"{file.read_text()}patches: {json.dumps(patches)}\n")
+    file.write_text(f"{file.read_text().replace('#- ', '- ')}patches: {json.dumps(patches)}\n")
     found = build(folder)
     assert found
     for application in found:
         source = application["spec"]["source"]
         assert (source["repoURL"], source["targetRevision"]) == (URL, "v1")
         assert "plugin" in source or build(folder / source["path"])
+
+
+def test_gateway_and_names_ask_for_the_addresses_in_git(folder: Path) -> None:
+    file = folder / "gateway/addresses.yaml"
+    file.write_text(file.read_text().replace('""', "192.0.2.1", 1).replace('""', "192.0.2.2"))
+    found = {one["kind"]: one for one in build(file.parent)}
+    gateway = found["EnvoyProxy"]["spec"]["provider"]["kubernetes"]["envoyService"]
+    services = (found["Service"]["metadata"], gateway)
+    asked = {one["name"]: one["annotations"]["lbipam.cilium.io/ips"] for one in services}
+    assert asked == {"names": "192.0.2.1", "gateway": "192.0.2.2"}
+    budget, pods = found["PodDisruptionBudget"]["spec"], found["Deployment"]["spec"]
+    assert budget["selector"] == pods["selector"]
 
 
 def test_the_starter_and_the_toolkit_use_the_same_names() -> None:

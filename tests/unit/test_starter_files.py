@@ -1,0 +1,114 @@
+"""The starter's scripts and pins, and bundles of another starter."""
+
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+
+import pytest
+import yaml
+
+from homelab.artefacts import images, manifest, starter, table
+from homelab.check import conclusion
+from homelab.shell import ROOT
+from homelab.site import Artefacts, Platform, load_site
+
+# The starter's artefacts in a bundle of 33e5448, as far as their versions differ.
+OLD_MANIFESTS = "raw.githubusercontent.com/argoproj/argo-cd/v3.2.11/manifests/install.yaml"
+OLD_IMAGES = (
+    "quay.io/argoproj/argocd:v3.2.11",
+    "docker.io/valkey/valkey:8.1.1",
+    "docker.io/envoyproxy/envoy:distroless-v1.38.3",
+    "docker.io/envoyproxy/gateway:v1.8.3",
+    "docker.io/library/haproxy:3.0.11",
+    "quay.io/keycloak/keycloak:26.7.3",
+)
+
+
+def find(file, kind):
+    found = yaml.safe_load_all((starter.FOLDER / file).read_text())
+    return next(one for one in found if one["kind"] == kind)
+
+
+@pytest.fixture
+def site():
+    return load_site(ROOT / "inventories/homelab.py").replace(platform=Platform())
+
+
+def test_the_files_of_a_deleted_claim_are_kept(tmp_path):
+    folder = tmp_path / "pvc-1_wiki_data"
+    script = find("storage/local-path.yaml", "ConfigMap")["data"]["teardown"]
+    for text in ("first", "second"):
+        folder.mkdir()
+        (folder / ".page").write_text(text)
+        for _ in range(2):  # the provisioner may try again
+            subprocess.run(["sh", "-c", script], env={"VOL_DIR": str(folder)}, check=True)
+    assert not folder.exists()
+    assert {file.read_text() for file in tmp_path.glob(".deleted/*/.page")} == {"first", "second"}
+    assert (tmp_path / ".deleted").stat().st_mode & 0o777 == 0o700
+
+
+def generate(folder, *files):
+    """Runs the plugin, with a sops that prints the names of its files."""
+    for name in ("application.yaml", *files):
+        (folder / name).parent.mkdir(exist_ok=True)
+        (folder / name).touch()
+    plugin = yaml.safe_load(find("argo-cd/sops-plugin.yaml", "ConfigMap")["data"]["plugin.yaml"])
+    script = 'sops() { echo "$2"; }\n' + plugin["spec"]["generate"]["args"][0]
+    return subprocess.run(["sh", "-c", script], cwd=folder, capture_output=True, text=True)
+
+
+@pytest.mark.parametrize("name", ["a.sops.yml", "a.yaml", "A.SOPS.YAML", "wiki/a.sops.yaml"])
+def test_the_plugin_fails_on_a_file_that_it_would_skip(tmp_path, name):
+    done = generate(tmp_path, name)
+    assert done.returncode == 1
+    assert done.stderr.startswith(f"{name.partition('/')[0]} would be skipped")
+
+
+def test_the_plugin_decrypts_each_secret(tmp_path):
+    assert generate(tmp_path).returncode == 0
+    done = generate(tmp_path, "README.md", "-a b.sops.yaml", ".c.sops.yaml")
+    assert (done.returncode, done.stdout) == (0, "---\n./-a b.sops.yaml\n---\n./.c.sops.yaml\n")
+
+
+def test_renovate_finds_each_pin():
+    found = {
+        (match["depName"], match["currentValue"])
+        for manager in json.loads((starter.FOLDER / "renovate.json").read_text())["customManagers"]
+        for file in starter.FOLDER.rglob("*.*")
+        if re.search(manager["managerFilePatterns"][0].strip("/"), file.name)
+        for pattern in manager["matchStrings"]
+        for match in re.finditer(pattern.replace("(?<", "(?P<"), file.read_text())
+    }
+    pins = {tuple(one.replace("distroless-", "").split(":")) for one in starter.images_of_others()}
+    pins |= {("/".join(url.split("/")[3:5]), starter.version(url)) for url in starter.urls()}
+    assert found == pins
+
+
+def test_a_bundle_of_the_released_starter_serves_also_after_it_got_the_new_one(site, tmp_path):
+    site = site.replace(artefacts=Artefacts(source="bundle", base=str(tmp_path)))
+    new = table.everything(site, manifest.EMPTY)
+    changed = {"argo-cd", *(images.image(one).name for one in OLD_IMAGES)}
+    old = {one.path for one in new if one.name not in changed}
+    old |= {OLD_MANIFESTS, *(images.image(one).path for one in OLD_IMAGES)}
+
+    def needed(paths):
+        entries = dict.fromkeys(paths, manifest.Entry("0" * 64, 1))
+        manifest.write(tmp_path, manifest.Manifest(entries))
+        assert {*OLD_IMAGES} < {one.reference for one in table.needed_images(site)}
+        return {one.path for one in table.everything(site)}
+
+    assert needed(old) == old
+    files = starter.files_of_argo_cd(images.valkey_of_argo_cd(site))
+    assert "newTag: 8.1.1\n" in files["kustomization.yaml"]
+    both = old | {one.path for one in new}
+    assert needed(both) == both - {OLD_MANIFESTS}
+    assert starter.files_of_argo_cd(images.valkey_of_argo_cd(site)) == starter.files_of_argo_cd()
+
+
+def test_check_warns_of_a_pod_network_without_policies(site):
+    bridge = site.replace(kubernetes=site.kubernetes.replace(cni="bridge"))
+    sites = (bridge, bridge.replace(platform=None), site)
+    warned = ["ignores NetworkPolicies" in conclusion(one, "rack.py")[0] for one in sites]
+    assert warned == [True, False, False]
