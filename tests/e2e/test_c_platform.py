@@ -6,18 +6,16 @@ import json
 import re
 import shlex
 import subprocess
+from ipaddress import ip_address
 
 import pytest
 
 from homelab.lab import plan, workload
 from homelab.lab.paths import REPO
-from homelab.lab.recipes import golang
-from homelab.lab.recipes.parts import PLATFORM
 from homelab.site import derived
-from tests.e2e.support.drift import SETTLED_S, until_clean
 from tests.e2e.support.platform import SYNCED_S, Platform
 from tests.e2e.support.pyinfra import changes, deploy
-from tests.e2e.support.rig import OUTSIDE, Rig, in_network
+from tests.e2e.support.rig import Rig
 from tests.e2e.support.waiting import Condition, wait_for
 
 pytestmark = [pytest.mark.usefixtures("healthy"), pytest.mark.long]
@@ -57,6 +55,7 @@ spec:
   syncPolicy:
     automated: {prune: true, selfHeal: true}
     syncOptions: [CreateNamespace=true]
+    retry: {limit: -1, refresh: true}
 """
 CHART = "{apiVersion: v2, name: hello, version: 1.0.0}"
 WEB = """\
@@ -109,7 +108,7 @@ def test_one_deploy_installs_argo_cd_and_its_first_sync(rig: Rig, platform: Plat
 
 
 def test_pods_have_metrics_and_volumes(rig: Rig, platform: Platform) -> None:
-    """The volume keeps its file when its pod is replaced."""
+    """The volume keeps its file when its pod is replaced, and its machine without the claim."""
 
     def unmeasured() -> str:
         measured = platform.kubectl("top nodes --no-headers | grep -vc unknown").strip()
@@ -121,30 +120,45 @@ def test_pods_have_metrics_and_volumes(rig: Rig, platform: Platform) -> None:
         platform.apply(text)
         platform.kubectl("wait pod/writer --for=jsonpath={.status.phase}=Succeeded --timeout=50s")
         assert platform.kubectl("logs writer").strip() == expected
+        machine = platform.kubectl("get pod writer -o jsonpath={.spec.nodeName}").strip()
         platform.kubectl("delete pod writer")
     platform.kubectl("delete pvc data")
 
+    def lost() -> str:
+        said = rig.root(machine, "cat /var/lib/local-path/.deleted/*_default_data/file")
+        return "" if "kept" in said else "the file is empty"
 
-def test_a_secret_in_git_is_readable_in_the_cluster_only(rig: Rig, platform: Platform) -> None:
-    folder = platform.repository.folder
-    (part,) = (part for part in PLATFORM if part.name == "sops")
-    key = (REPO / derived.out_folder(rig.site) / "age.txt").read_text()
-    settings, file = folder / ".sops.yaml", folder / "secrets/word.sops.yaml"
-    public = key.splitlines()[0].rpartition(" ")[2]
-    settings.write_text(settings.read_text().replace("AGE_PUBLIC_KEY", public))
-    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "word"}}
-    file.write_text(json.dumps(secret | {"stringData": {"word": "mellon"}}))
-    with in_network(OUTSIDE):
-        program = golang.built(part, part.version) / "sops"
-    subprocess.run([program, "encrypt", "--in-place", file], cwd=folder, check=True)
+    wait_for([Condition("the files of the deleted claim", lost)], SYNCED_S)
+
+
+def test_a_secret_in_git_is_readable_in_the_cluster_only(platform: Platform) -> None:
+    """It stays when its file gets a wrong name, and when the file is deleted."""
+    file = platform.write_secret("default", "word", word="mellon")
     assert "mellon" not in file.read_text()
     platform.push("add a secret")
+    is_there = platform.prints("get secret word -o jsonpath={.data.word} | base64 -d", "mellon")
+    wait_for([is_there], SYNCED_S)
 
-    def unmet() -> str:
-        get = "get secret word --ignore-not-found -o jsonpath={.data.word} | base64 -d"
-        return "" if platform.kubectl(get) == "mellon" else "it is not there"
+    status = "-n argocd get application secrets -o jsonpath="
+    file = file.rename(file.with_suffix(".yml"))
+    platform.push("misname it")
+    skipped = platform.prints(f"{status}{{.status.conditions}}", "word.sops.yml would be skipped")
+    wait_for([skipped, is_there], SYNCED_S)
+    file.unlink()
+    platform.push("delete it")
+    wait_for([platform.prints(f"{status}{{.status.sync.status}}", "OutOfSync"), is_there], SYNCED_S)
+    platform.kubectl("delete secret word")
 
-    wait_for([Condition("the secret", unmet)], SYNCED_S)
+
+def test_gateway_and_names_have_the_addresses_in_git(rig: Rig, platform: Platform) -> None:
+    last = ip_address(str(rig.site.network.load_balancer_range).partition("-")[2].strip())
+    wanted = {"names": str(last), "gateway": str(last - 1)}
+    file = platform.repository.folder / "gateway/addresses.yaml"
+    for name, address in wanted.items():
+        file.write_text(file.read_text().replace(f'""  # of {name}', address))
+    platform.push("pin the addresses")
+    get = "-n envoy-gateway-system get -o jsonpath={.status.loadBalancer} service"
+    wait_for([platform.prints(f"{get} {name}", one) for name, one in wanted.items()], SYNCED_S)
 
 
 def test_a_name_answers_with_tls_from_the_lan_and_from_the_internet(
@@ -167,7 +181,7 @@ def test_a_name_answers_with_tls_from_the_lan_and_from_the_internet(
     authority.write_text(platform.kubectl(get))
     name, gateway = "who.home.internal", address("gateway")
     asked = f"exec -n {workload.NAMESPACE} ds/{workload.NAME} -- nslookup {name} {address('names')}"
-    assert f"Address: {gateway}" in platform.kubectl(asked)
+    wait_for([platform.prints(asked, f"Address: {gateway}")], SYNCED_S)
 
     def who(host: str) -> str:
         there = ("--resolve", f"{name}:443:{host}", f"https://{name}/cgi-bin/who")
@@ -197,10 +211,7 @@ def test_a_second_run_changes_nothing(rig: Rig, platform: Platform) -> None:
     again = deploy(rig, "platform-again", "--json", inventory=platform.inventory)
     assert again.returncode == 0, again.output[-3000:]
     assert not changes(again).made
-    found = until_clean(rig, SETTLED_S, inventory=str(platform.inventory)).ids
-    # this inventory does not declare the node port 30080, and the first backup comes later
-    node_port = f"service.node-port/cluster/{workload.NAMESPACE}-{workload.NAME}"
-    assert found <= {node_port, "backup.old/cluster/newest"}
+    assert platform.drift_findings() == set()
 
 
 def scale_hello(platform: Platform, replicas: int) -> None:
@@ -251,7 +262,20 @@ def test_a_commit_is_applied_after_a_machine_died(rig: Rig, platform: Platform) 
         rig.lab.start(dead)
 
 
-def test_what_git_has_no_more_is_removed(platform: Platform) -> None:
+def test_what_git_has_no_more_is_removed_but_for_its_data(platform: Platform) -> None:
+    """An application of the owner's, with no annotation that would protect its Secret."""
+    file = platform.repository.folder / "hello/chart/templates/secret.yaml"
+    secret = "apiVersion: v1\nkind: Secret\nmetadata:\n  name: {}\n"
+    file.write_text(secret.format("old"))
+    platform.push("add a Secret")
+    wait_for([platform.prints("-n hello get secrets -o name", "secret/old")], SYNCED_S)
+    file.write_text(secret.format("new"))
+    platform.push("rename it")
+    status = "-n argocd get application hello -o jsonpath={.status}"
+    wait_for([platform.prints(status, "kubectl -n hello delete secrets old")], SYNCED_S)
+    platform.kubectl("-n hello delete secrets old")
+    wait_for([platform.prints("-n hello get secrets -o name", "secret/new")], SYNCED_S)
+
     def exists() -> str:
         return platform.kubectl("-n hello get deployments --no-headers")
 
@@ -259,3 +283,4 @@ def test_what_git_has_no_more_is_removed(platform: Platform) -> None:
     contents.write_text(contents.read_text().replace(HELLO_LINE, ""))
     platform.push("remove hello")
     wait_for([Condition("hello is gone", exists)], SYNCED_S)
+    platform.kubectl("-n hello delete secrets new")  # fails if it is gone

@@ -117,9 +117,51 @@ def test_a_friend_logs_in_and_may_do_what_the_role_says(
     assert may("get nodes") == "no"
 
 
+def test_the_gateway_leads_to_the_login_alone(rig: Rig, friend: str) -> None:
+    def status(path: str) -> str:
+        curl = f"curl -s --path-as-is -m20 --cacert {FOLDER}/home.crt -o /dev/null"
+        return rig.root(friend, f"{curl} -w '%{{http_code}}' 'https://login.home.internal{path}'")
+
+    assert status("/realms/home").strip() == "200"
+    for path in ("/admin/master/console/", "/realms/master", "/realms/home/../master"):
+        assert status(path).strip() == "404", path
+
+
+def test_a_friends_pod_reaches_its_own_service_and_no_other(
+    rig: Rig, platform: Platform, friend: str
+) -> None:
+    ask = f"{ASK} -n friends"
+    web = f"web --image={platform.busybox} --port=80 --expose -- httpd -f -p 80 -h /etc"
+    rig.root(friend, f"{ask} run {web}")
+    rig.root(friend, f"{ask} run client --image={platform.busybox} -- sleep 9999")
+    platform.kubectl(f"run client --image={platform.busybox} -- sleep 9999")
+    get, other = "exec client -- timeout 5 wget -qO-", "http://keycloak.login/realms/home"
+    own = platform.prints(f"-n friends {get} http://web/hostname", "web")
+    wait_for([own, platform.prints(f"{get} {other}", "public_key")], SYNCED_S)
+    assert "public_key" not in platform.kubectl(f"-n friends {get} {other} || :")
+    rig.root(friend, f"{ask} delete pod/web pod/client service/web --now")
+    platform.kubectl("delete pod client --now")
+
+
+def test_drift_is_clean(platform: Platform, friend: str) -> None:
+    assert platform.drift_findings("login") == set()
+
+
+def sql(platform: Platform, text: str) -> str:
+    get = "-n login get clusters.postgresql.cnpg.io database -o jsonpath={.status.currentPrimary}"
+    psql = f"-c postgres -- psql -At -d keycloak -c {shlex.quote(text)}"
+    return f"-n login exec {platform.kubectl(get).strip()} {psql}"
+
+
 def test_without_the_login_server_the_administrator_can_work(platform: Platform) -> None:
+    """At its next start, Keycloak limits guesses also in realms that did not."""
+    limit = "name = 'bruteForceProtected' AND value = 'true'"
+    switch_off = sql(platform, f"UPDATE realm_attribute SET value = 'false' WHERE {limit}")
+    assert platform.kubectl(switch_off).strip() == "UPDATE 2"
     platform.kubectl("-n login delete pods -l app=keycloak --wait=false")
     assert "Ready" in platform.kubectl("get nodes")
+    count = sql(platform, f"SELECT count(*) FROM realm_attribute WHERE {limit}")
+    wait_for([platform.prints(count, "2")], SYNCED_S)
 
 
 def test_friends_can_log_in_again_after_a_machine_died(

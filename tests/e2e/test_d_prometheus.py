@@ -11,6 +11,7 @@ from urllib.parse import quote
 import pytest
 import yaml
 
+from homelab.artefacts import starter
 from tests.e2e.support import messages
 from tests.e2e.support.platform import Platform, install
 from tests.e2e.support.pyinfra import deploy
@@ -66,6 +67,12 @@ def test_all_metrics_of_the_alerts_exist(platform: Platform) -> None:
         return " ".join(missing + down)
 
     wait_for([Condition("all metrics", unmet)], PATIENCE_S)
+
+
+def test_drift_is_clean_with_the_whole_default_starter(platform: Platform) -> None:
+    listed = yaml.safe_load((starter.FOLDER / "kustomization.yaml").read_text())["resources"]
+    platform.wait_until_synced(*(line.partition("/")[0] for line in listed))
+    assert platform.drift_findings("alerts") == set()
 
 
 def test_a_dead_machine_is_reported_once(rig: Rig, platform: Platform) -> None:

@@ -24,7 +24,10 @@ metadata: {{name: client, namespace: {name}}}
 spec:
   nodeName: {machine}
   containers:
-    - {{name: client, image: "{image}", command: [sleep, infinity]}}
+    - name: client
+      image: {image}
+      command: [sleep, infinity]
+      env: [{{name: REDISCLI_AUTH, value: mellon}}]
 """
 PATIENCE_S = 300
 
@@ -32,6 +35,7 @@ PATIENCE_S = 300
 @pytest.fixture(scope="module", autouse=True)
 def valkey(rig: Rig, platform: Platform) -> Iterator[None]:
     install(platform)
+    platform.write_secret("valkey", "password", password="mellon")
     with platform.application("valkey"):
         get = "-n valkey get pod valkey-0 -o jsonpath={.spec.containers[0].image}"
         image, machine = platform.kubectl(get), rig.control_planes[0]
@@ -58,6 +62,12 @@ def answers(platform: Platform, command: str, expected: str) -> Condition:
 def test_only_declared_clients_can_connect(platform: Platform) -> None:
     wait_for([answers(platform, "set word before", "OK")], PATIENCE_S)
     assert ask(platform, "get word", client="stranger") != "before"
+    without = "-n friend exec client -- env -u REDISCLI_AUTH valkey-cli -h valkey.valkey get word"
+    assert "NOAUTH" in platform.kubectl(f"{without} 2>&1 || :")
+
+
+def test_drift_is_clean(platform: Platform) -> None:
+    assert platform.drift_findings() == set()
 
 
 def find_primary(rig: Rig, platform: Platform) -> str:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+import subprocess
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -11,10 +13,15 @@ from pathlib import Path
 import pytest
 
 from homelab.artefacts.images import HEALTH, locked_image
-from homelab.lab import lifecycle
+from homelab.lab import lifecycle, workload
+from homelab.lab.paths import REPO
+from homelab.lab.recipes import golang
 from homelab.lab.recipes.bundle import Stack
+from homelab.lab.recipes.parts import PLATFORM
+from homelab.site import derived
 from operations.kubeadm import KUBECTL
 from tests.e2e.support import repository, sites
+from tests.e2e.support.drift import SETTLED_S, until_clean
 from tests.e2e.support.pyinfra import deploy
 from tests.e2e.support.repository import Repository
 from tests.e2e.support.rig import OUTSIDE, Rig, in_network
@@ -22,7 +29,7 @@ from tests.e2e.support.waiting import Condition, wait_for
 
 SYNCED_S = 600  # two cores compare the definitions of Envoy Gateway for minutes
 HTTP = 30081
-# Two cores can't run everything at once, so this one has a chapter of its own.
+# Two cores can't run everything at once, so this one is added in a chapter of its own.
 ALONE = ("prometheus",)
 REFRESH = "-n argocd annotate --overwrite --all applications argocd.argoproj.io/refresh=normal"
 
@@ -58,6 +65,36 @@ class Platform:
         """Commit, and ask Argo CD to look now; else it looks every two to three minutes."""
         self.repository.commit(message)
         self.kubectl(REFRESH)
+
+    def write_secret(self, namespace: str, name: str, **values: str) -> Path:
+        """Encrypt a Secret into the working tree, as docs/platform.md says."""
+        folder = self.repository.folder
+        key = (REPO / derived.out_folder(self.rig.site) / "age.txt").read_text()
+        settings, file = folder / ".sops.yaml", folder / f"secrets/{name}.sops.yaml"
+        public = key.splitlines()[0].rpartition(" ")[2]
+        settings.write_text(settings.read_text().replace("AGE_PUBLIC_KEY", public))
+        secret = {"metadata": {"name": name, "namespace": namespace}, "stringData": values}
+        file.write_text(json.dumps({"apiVersion": "v1", "kind": "Secret", **secret}))
+        (part,) = (part for part in PLATFORM if part.name == "sops")
+        with in_network(OUTSIDE):
+            program = golang.built(part, part.version) / "sops"
+        subprocess.run([program, "encrypt", "--in-place", file], cwd=folder, check=True)
+        return file
+
+    def prints(self, words: str, expected: str) -> Condition:
+        """The output of kubectl has this text."""
+
+        def unmet() -> str:
+            said = self.kubectl(words)
+            return "" if expected in said else said[-500:] or "nothing"
+
+        return Condition(f"{expected} in {words}", unmet)
+
+    def drift_findings(self, inventory: str = "platform") -> set[str]:
+        """Without the node port 30080 of the lab's own workload, which is not declared here."""
+        file = self.rig.folder / f"{inventory}.py"
+        found = until_clean(self.rig, SETTLED_S, inventory=str(file)).ids
+        return found - {f"service.node-port/cluster/{workload.NAMESPACE}-{workload.NAME}"}
 
     def wait_until_synced(self, *names: str) -> float:
         """Wait until Argo CD has installed these applications, by default all, and they work.
