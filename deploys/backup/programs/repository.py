@@ -11,7 +11,7 @@ from __future__ import annotations
 import hashlib
 import json
 import subprocess
-from contextlib import suppress
+import time
 from dataclasses import replace
 from pathlib import Path
 
@@ -66,16 +66,19 @@ def accept(repository: Repository, staged: Path) -> None:
     of the right one. So it gives up a password only if the repository does not need it."""
     new = Restic(replace(repository, folder=staged))
     try:
-        with suppress(Failure):  # a file that is not understood may still have the password
-            if {*Credentials.read(repository.folder).passwords} <= {*new.credentials.passwords}:
-                return
+        old = Credentials(Credentials.read(repository.folder).passwords)
     except FileNotFoundError:
         return
-    except (ValueError, LookupError):  # damaged
-        pass
+    except (Failure, ValueError, LookupError):  # a damaged file may still have the password
+        old = None
+    if old and {*old.passwords} <= {*new.credentials.passwords}:
+        return
     (staged / "known_hosts").symlink_to(repository.folder / "known_hosts")
     try:
-        new.exists()
+        if not new.exists() and old:  # its disk may come back
+            kept = repository.folder / f"replaced-{int(time.time())}.json"
+            kept.touch(0o600)
+            kept.write_text(old.to_json())
     except WrongPassword:
         raise Failure(
             f"the password in the controller's restic.env does not open {repository.address}. This "

@@ -54,6 +54,8 @@ def test_a_machine_keeps_the_password_that_the_repository_needs(tmp_path, of_rel
     with pytest.raises(Failure, match="the old one stays"):
         accept("untried")
     address.unlink()
+    accept("for-a-new-one")
+    assert PASSWORD in next(own.folder.glob("replaced-*")).read_text()
     make_repository(address, "changed")
     accept("changed")
 
