@@ -5,11 +5,13 @@
 
 For a machine it evicts the pods, removes the etcd member and the node, and wipes the machine. A
 dead machine is only removed from the cluster. A removal that would break etcd's quorum is refused
-without --data break_quorum=x99-3.
+without --data break_quorum=x99-3, one against a disruption budget without --data
+break_budgets=x99-3. Volumes are backed up first; --data without_backup=x99-3 leaves that out.
 """
 
 import pyinfra
 
+from deploys.backup.volumes import leaving
 from deploys.kubernetes import leave
 from deploys.run import this_machine
 from operations import stage
@@ -21,12 +23,17 @@ def main() -> None:
     stage.note_stage(name="Stage: evict the pods")
     if machine == plan.anchor:
         leave.move_pods_away(plan)
+    stage.note_stage(name="Stage: back up the volumes")
+    if machine.name in plan.to_save:
+        leaving.back_up(plan.run)
     stage.note_stage(name="Stage: remove from the cluster")
     if machine in plan.leaving and plan.anchor:
         leave.give_away(plan, machine)
     if machine == plan.anchor:
         leave.forget_machine(plan)
     stage.note_stage(name="Stage: wipe")
+    if machine.name in plan.to_save:
+        leaving.back_up_last_writes(plan.run)
     if machine in plan.leaving:
         leave.wipe_machine()
 

@@ -1,49 +1,33 @@
-"""Restore applications' volumes from their newest backup: of one namespace, or of one machine.
+"""Restore applications' volumes from their backup.
 
     pyinfra inventories/homelab.py deploys/restore_volumes.py --data namespace=photos
-    pyinfra inventories/homelab.py deploys/restore_volumes.py --data machine=x99-3
+    pyinfra inventories/homelab.py deploys/restore_volumes.py --data only=missing
 
-The pods stop meanwhile. If the inventory no longer has the machine, others get its volumes. With
---data before=2026-12-20 the data is that of the newest backup before this day. The data that is
-replaced is backed up first: docs/backup.md.
+Before it asks, it shows each snapshot and what it overwrites. The pods stop meanwhile. If the
+inventory no longer has a machine, others get its volumes. All options: docs/volumes.md.
 """
 
 import pyinfra
 
-from deploys.kubernetes import volumes
-from deploys.run import this_machine, this_run
+from deploys.backup.volumes import reading, restore
+from deploys.backup.volumes.plan import this_plan
+from deploys.run import this_machine
 from operations import stage
-from operations import volumes as steps
 
-LIMIT_S = 24 * 3600  # a volume may be large
+LIMIT_S = reading.LIMIT_S
 
 
 def main() -> None:
-    run, machine = this_run(), this_machine()
-    wanted, before = volumes.read_volumes(run), volumes.read_time()
-    # pods that need a lost volume wait for it already
-    namespaces = sorted({volume.namespace for volume in wanted if not volume.lost})
+    plan, machine = this_plan(), this_machine()
 
     stage.note_stage(name="Stage: stop the pods")
-    if machine == run.anchor and namespaces:
-        steps.stop_pods(
-            name=f"Volumes: stop the pods of {', '.join(namespaces)}", namespaces=namespaces
-        )
+    if machine == plan.run.anchor:
+        restore.stop_pods(plan)
     stage.note_stage(name="Stage: restore")
-    if here := [volume for volume in wanted if volume.machine == machine.name]:
-        steps.restore_volumes(
-            name="Volumes: restore",
-            volumes=[(volume.folder, str(volume), volume.home) for volume in here],
-            before=before,
-            _timeout=LIMIT_S,
-        )
+    restore.fill_volumes(plan, machine)
     stage.note_stage(name="Stage: start the pods")
-    if machine == run.anchor:
-        steps.start_pods(
-            name="Volumes: start the pods",
-            namespaces=namespaces,
-            moved=[volumes.persistent_volume(volume) for volume in wanted if volume.lost],
-        )
+    if machine == plan.run.anchor:
+        restore.start_pods(plan)
 
 
 if pyinfra.is_cli:

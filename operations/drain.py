@@ -32,9 +32,9 @@ def _claim(node: str, kubectl: str = KUBECTL, **spec: bool) -> str:
     return f"{AGAIN}\n{request}\nagain claim"
 
 
-def cordon_script(node: str) -> str:
+def cordon_script(node: str, kubectl: str = KUBECTL) -> str:
     """Shell: the node gets no new pods."""
-    return _claim(node, unschedulable=True)
+    return _claim(node, kubectl, unschedulable=True)
 
 
 def uncordon_script(node: str, kubectl: str = KUBECTL) -> str:

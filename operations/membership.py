@@ -6,20 +6,24 @@ from collections.abc import Generator
 
 from pyinfra.api import StringCommand, operation
 
+from homelab import shell
+from operations.drain import cordon_script, uncordon_script
 from operations.etcd import etcdctl, is_leader, next_leader
 from operations.kubeadm import OWN_KUBECTL, claim_machine
 from operations.step import AGAIN, step_script
 
 
 @operation()
-def drain_node(node: str) -> Generator[StringCommand, None, None]:
-    """Evict the node's pods. If some remain after two minutes, print a warning and go on."""
-    yield StringCommand(
-        f"found=$({OWN_KUBECTL} get node {node} --ignore-not-found -o name) || exit 1; "
-        f'[ -z "$found" ] || {OWN_KUBECTL} drain {node} --ignore-daemonsets --delete-emptydir-data '
-        "--force --timeout=120s || "
-        f"echo '{node}: some pods were not evicted in time; the reset of the machine ends them'"
-    )
+def drain_node(
+    node: str, seconds: int = 120, budgets: bool = True
+) -> Generator[StringCommand, None, None]:
+    """Evict the node's pods. If their disruption ``budgets`` forbid it, it stays in service."""
+    script = shell.script(
+        "operations/membership_drain.sh",
+        kubectl=OWN_KUBECTL, node=node, seconds=seconds, by_force=str(not budgets).lower(),
+        cordon=cordon_script(node, OWN_KUBECTL), undo=uncordon_script(node, OWN_KUBECTL),
+    )  # fmt: skip
+    yield StringCommand(step_script(script))
 
 
 def give_away_script(site: str, address: str) -> str:

@@ -1,19 +1,21 @@
-"""Restore applications' volumes: stop the pods, put back each volume's data, start the pods."""
+"""What the steps in deploys/backup/volumes do on a machine."""
 
 from __future__ import annotations
 
 import json
 import shlex
-from collections.abc import Generator, Mapping, Sequence
+from collections.abc import Callable, Generator, Mapping, Sequence
+from itertools import zip_longest
 from typing import Any
 
-from pyinfra import host
+from pyinfra import state
 from pyinfra.api import StringCommand, operation
+from pyinfra.api.exceptions import DeployError
 
 from homelab import shell
-from homelab.documents.volumes import PROGRAM
+from homelab.documents.volumes import PROGRAM, VOLUMES
 from operations.kubeadm import KUBECTL
-from operations.step import AGAIN, or_else, step_script
+from operations.step import AGAIN, fail_unanswered, or_else, step_script
 
 STOPPED = (
     "the pods do not start before all data is back. Remove the cause, and run the same command "
@@ -30,15 +32,15 @@ def stop_pods(namespaces: Sequence[str]) -> Generator[StringCommand, None, None]
 
 @operation()
 def restore_volumes(
-    volumes: Sequence[Sequence[str]], before: str
+    volumes: Sequence[Sequence[str]], before: str, snapshots: Sequence[str] = ()
 ) -> Generator[StringCommand, None, None]:
-    """Put back the newest data that is older than ``before``.
+    """Put back the newest data that is older than ``before``, or these ``snapshots``.
 
     ``volumes``: for each its folder, NAMESPACE/CLAIM, and the machine that had it.
     """
-    for volume in volumes:
-        host.log(f"restores {volume[1]}")
-        restore = shlex.join((PROGRAM, "restore", *volume, before))
+    for volume, snapshot in zip_longest(volumes, snapshots):
+        exactly = ("--snapshot", snapshot) if snapshot else ()
+        restore = shlex.join((PROGRAM, "restore", *volume, before, *exactly))
         yield StringCommand(step_script(or_else(restore, f"echo {shlex.quote(STOPPED)}")))
 
 
@@ -56,3 +58,64 @@ def start_pods(
     )
     text = "\n".join(json.dumps(volume) for volume in moved)
     yield StringCommand(step_script(AGAIN, script), _stdin=text)
+
+
+@operation()
+def start_empty(folders: Mapping[str, str], accept: bool) -> Generator[StringCommand, None, None]:
+    """Make the missing ``folders``, each with its NAMESPACE/CLAIM. ``accept``: from now on their
+    backups replace those of the old data."""
+    for folder, claim in folders.items():
+        path = shlex.quote(f"{VOLUMES}/{folder}")
+        yield StringCommand(
+            step_script(
+                f"[ ! -f {path} ] || rm {path}",
+                f"install -d -m 0777 {path}",
+                shlex.join((PROGRAM, "accept", claim)) if accept else ":",
+            )
+        )
+
+
+@operation()
+def block_missing(folders: Callable[[], Sequence[str]]) -> Generator[StringCommand, None, None]:
+    """Let no pod start on those of the machine's ``folders`` that it does not have."""
+    try:
+        names = folders() if state.is_executing else ()  # an earlier step may bring the API back
+    except DeployError as error:
+        yield fail_unanswered(f"{error}. Run the same command again")
+        return
+    script = shell.script("operations/volumes_block.sh", volumes=VOLUMES)
+    yield StringCommand(step_script(script), _stdin="\n".join(names) + "\n")
+
+
+@operation()
+def back_up(advice: str) -> Generator[StringCommand, None, None]:
+    """Back up all volumes of the machine, or fail with ``advice``."""
+    yield StringCommand(step_script(or_else(f"{PROGRAM} backup", f"echo {shlex.quote(advice)}")))
+
+
+@operation()
+def drop_instances(
+    namespace: str, database: str, instances: Sequence[str], primary: str
+) -> Generator[StringCommand, None, None]:
+    """Delete instances of CloudNativePG, which then clones new ones from the ``primary``; "" is
+    the one that it has chosen itself."""
+    kubectl = f"again {KUBECTL} -n {shlex.quote(namespace)}"
+    lines = [AGAIN]
+    if primary:  # it may have begun a failover when the pods ended, and would wait for ever
+        status = json.dumps({"status": {"currentPrimary": primary, "targetPrimary": primary}})
+        patch = (f"clusters.postgresql.cnpg.io/{database}", "--subresource=status", "-p", status)
+        lines.append(f"{kubectl} patch --type=merge {shlex.join(patch)}")
+    for instance in instances:  # claims first, as in its internal/cmd/plugin/destroy/destroy.go
+        label = shlex.quote(f"cnpg.io/instanceName={instance}")
+        lines.append(f"{kubectl} delete persistentvolumeclaims,jobs,pods --wait=false -l {label}")
+    yield StringCommand(step_script(*lines))
+
+
+@operation()
+def call(function: Callable[[], None]) -> Generator[StringCommand, None, None]:
+    """Call ``function`` on the controller when the run gets here. DeployError fails the step."""
+    try:
+        if state.is_executing:
+            function()
+    except DeployError as error:
+        yield fail_unanswered(str(error))

@@ -12,6 +12,6 @@ for namespace in $namespaces; do
 	# Controllers wait longer after each refused pod, up to a quarter of an hour; a change wakes them.
 	for value in "homelab/restored=" homelab/restored-; do
 		again $kubectl -n "$namespace" annotate --overwrite --all \
-			replicasets,statefulsets,daemonsets,jobs "$value" >/dev/null
+			replicasets,statefulsets,daemonsets,jobs,persistentvolumeclaims "$value" >/dev/null
 	done
 done

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from gevent.lock import RLock
 from pyinfra import host, inventory, logger
 from pyinfra.api.exceptions import DeployError
 
+from deploys.backup.volumes.leaving import check_volumes
 from deploys.run import Run, this_run
 from facts.etcd import Etcd
 from homelab import quorum
@@ -25,6 +26,7 @@ class Plan:
     leaving: tuple[Machine, ...]
     reachable: frozenset[str]
     anchor: Machine | None
+    to_save: frozenset[str] = frozenset()  # machines that back up their volumes first
 
 
 _turn = RLock()
@@ -35,7 +37,9 @@ def this_plan() -> Plan:
     """The requested removal, checked once for all hosts. DeployError before anything is changed."""
     with _turn:
         if not _plan:
-            _plan.append(_make_plan())
+            plan = _make_plan()
+            to_save = check_volumes(plan.run, plan.leaving, plan.reachable, plan.anchor)
+            _plan.append(replace(plan, to_save=to_save))
         return _plan[0]
 
 
@@ -131,7 +135,10 @@ def move_pods_away(plan: Plan) -> None:
     for machine in plan.leaving:
         if machine.name in plan.reachable:
             membership.drain_node(
-                name=f"Leave: pods of {machine.name} move away", node=machine.name
+                name=f"Leave: pods of {machine.name} move away",
+                node=machine.name,
+                seconds=plan.run.site.timings.gate_s,
+                budgets=host.data.get("break_budgets") != machine.name,
             )
 
 

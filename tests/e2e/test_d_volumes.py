@@ -2,112 +2,87 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
-from homelab.documents.volumes import NAME
-from tests.e2e.support.platform import SYNCED_S, Platform, install
-from tests.e2e.support.pyinfra import Running, deploy, reset
+from homelab.lab.paths import REPO
+from tests.e2e.support import sites
+from tests.e2e.support.pyinfra import RESET, Running
 from tests.e2e.support.rig import Rig
-from tests.e2e.support.waiting import Condition, wait_for
+from tests.e2e.support.storage import Storage
 
 pytestmark = [pytest.mark.usefixtures("healthy"), pytest.mark.long]
 
-RESTORE = "deploys/restore_volumes.py"
-# It writes all the time. Its volume is where its first pod starts.
-DIARY = """\
-apiVersion: v1
-kind: Namespace
-metadata: {{name: diary}}
----
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata: {{name: pages, namespace: diary}}
-spec:
-  accessModes: [ReadWriteOnce]
-  resources: {{requests: {{storage: 1Mi}}}}
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {{name: diary, namespace: diary}}
-spec:
-  strategy: {{type: Recreate}}
-  selector: {{matchLabels: {{app: diary}}}}
-  template:
-    metadata: {{labels: {{app: diary}}}}
-    spec:
-      affinity:
-        nodeAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              preference:
-                matchExpressions:
-                  - {{key: kubernetes.io/hostname, operator: In, values: [{machine}]}}
-      securityContext: {{runAsUser: 1000}}
-      containers:
-        - name: diary
-          image: {image}
-          command: [sh, -c, "while :; do echo line >>/pages/lines; sleep 0.1; done"]
-          volumeMounts: [{{name: pages, mountPath: /pages}}]
-      volumes: [{{name: pages, persistentVolumeClaim: {{claimName: pages}}}}]
-"""
-
-
-def in_diary(platform: Platform, script: str) -> str:
-    return platform.kubectl(f"-n diary exec deploy/diary -- sh -c '{script}'").strip()
-
-
-def wait_for_diary(platform: Platform, machine: str) -> None:
-    """Wait until it writes on this machine."""
-    get = "-n diary get pods --no-headers -o custom-columns=:.spec.nodeName,:.status.phase"
-
-    def unmet() -> str:
-        found = platform.kubectl(get).split()
-        return "" if found == [machine, "Running"] else f"{' '.join(found)}"
-
-    seconds = wait_for([Condition(f"the diary on {machine}", unmet)], SYNCED_S)
-    print(f"the diary runs on {machine} after {seconds:.0f} s")
-
 
 @pytest.fixture(scope="module")
-def diary(rig: Rig, platform: Platform) -> str:
-    """The machine that has its volume."""
-    install(platform)
-    machine = rig.workers[-1]
-    platform.apply(DIARY.format(machine=machine, image=platform.busybox))
-    wait_for_diary(platform, machine)
-    return machine
+def lab(rig: Rig) -> Storage:
+    storage = Storage(rig)
+    storage.install()
+    storage.add_diary("diary", "w2")
+    return storage
 
 
-def test_the_data_is_as_in_the_backup(rig: Rig, platform: Platform, diary: str) -> None:
-    in_diary(platform, "echo yesterday >/pages/mood")
-    rig.root(diary, f"systemctl start {NAME}", timeout=120)
-    lines = int(in_diary(platform, "wc -l </pages/lines"))
-    in_diary(platform, "rm /pages/lines; echo today >/pages/mood")
-    wanted = ("-y", "--data", "namespace=diary")
-    done = Running(rig, "restore-volumes", RESTORE, *wanted, inventory=platform.inventory).wait()
-    assert done.returncode == 0, done.output[-3000:]
-    wait_for_diary(platform, diary)
-    assert in_diary(platform, "cat /pages/mood") == "yesterday"
-    assert int(in_diary(platform, "wc -l </pages/lines")) > lines / 2
+def test_the_data_is_as_in_the_backup_also_after_a_killed_run(lab: Storage) -> None:
+    lab.in_diary("diary", "echo yesterday >/pages/mood")
+    lines = int(lab.in_diary("diary", "wc -l </pages/lines"))
+    lab.back_up("w2")
+    lab.in_diary("diary", "rm /pages/lines; echo today >/pages/mood")
+    refused = lab.run("restore_volumes", "namespace=diary", "before=2020-01-01", code=1)
+    assert "Nothing was changed" in refused
+    running = lab.start("restore_volumes", "namespace=diary")
+    assert running.kill_when(lambda: "operation: Volumes: restore" in running.said())
+    assert "OVERWRITES" in lab.run("restore_volumes", "namespace=diary")
+    lab.wait_for_diary("diary", "w2")
+    assert lab.in_diary("diary", "cat /pages/mood") == "yesterday"
+    assert int(lab.in_diary("diary", "wc -l </pages/lines")) >= lines
 
 
-def test_the_data_of_a_dead_machine_moves_to_another_one(
-    rig: Rig, platform: Platform, diary: str
-) -> None:
+def test_a_new_claim_gets_the_data_of_a_deleted_one(lab: Storage) -> None:
+    """First from its backup, then from its folder, by the command in the docs."""
+    lab.add_diary("old", "w1")
+    lab.add_diary("new", "w1")
+    lab.in_diary("old", "echo saved >/pages/mood")
+    lab.back_up("w1")
+    lab.in_diary("old", "echo newest >/pages/mood")
+    lab.kubectl("delete namespace old")
+    lab.wait_for("get persistentvolumes | grep old/pages || :", "")
+    lab.run("restore_volumes", "claim=new/pages", "source=old/pages")
+    lab.wait_for_diary("new", "w1")
+    assert lab.in_diary("new", "cat /pages/mood") == "saved"
+    page = (REPO / "docs/volumes.md").read_text()
+    (save,) = re.findall(r"cd /var/lib/local-path/.deleted\n.*", page)
+    lab.rig.root("w1", save.replace("photos", "old").replace("data", "pages"))
+    lab.run("restore_volumes", "claim=new/pages", "source=old/pages")
+    lab.wait_for_diary("new", "w1")
+    assert lab.in_diary("new", "cat /pages/mood") == "newest"
+    lab.kubectl("delete namespace new --wait=false")
+
+
+def test_a_disruption_budget_keeps_the_machine(lab: Storage) -> None:
+    lab.kubectl("-n diary create poddisruptionbudget one --selector=app=diary --min-available=1")
+    hasty = sites.changed(lab.rig, "hasty", "timings=_lab.timings.replace(gate_s=30)")
+    done = Running(lab.rig, "budget", RESET, "-y", "--data", "machine=w2", inventory=hasty).wait()
+    lab.kubectl("-n diary delete poddisruptionbudget one")
+    assert done.returncode == 1
+    assert "--data break_budgets=w2" in done.output
+    assert lab.kubectl("get node w2 --no-headers").split()[1] == "Ready"
+
+
+def test_the_data_of_a_dead_machine_moves_to_another_one(lab: Storage) -> None:
     """The last backup has what was written before the restore, too."""
-    (other,) = (name for name in rig.workers if name != diary)
-    in_diary(platform, "echo the last day >/pages/mood")
-    rig.root(diary, f"systemctl start {NAME}", timeout=120)
-    rig.lab.kill(diary)
-    left = reset(rig, f"reset-{diary}", "--data", f"machine={diary}")  # 1: it can't be reached
-    assert diary not in platform.kubectl("get nodes"), left.output[-3000:]
-    with rig.setting(HOMELAB_WORKERS=str(len(rig.workers) - 1)):
-        wanted = ("-y", "--data", f"machine={diary}")
-        done = Running(rig, "move-volumes", RESTORE, *wanted, inventory=platform.inventory).wait()
-        assert done.returncode == 0, done.output[-3000:]
-        wait_for_diary(platform, other)
-        assert in_diary(platform, "cat /pages/mood") == "the last day"
-    platform.kubectl("delete namespace diary", timeout=120)
-    rig.lab.start(diary)
-    joined = deploy(rig, f"rejoin-{diary}", inventory=platform.inventory)
-    assert joined.returncode == 0, joined.output[-3000:]
+    lab.in_diary("diary", "echo the last day >/pages/mood")
+    lab.back_up("w2")
+    lab.rig.lab.kill("w2")
+    with lab.rig.setting(HOMELAB_WORKERS="1"):
+        assert "with the volumes diary/pages" in lab.run("cluster", code=1)
+    left = lab.run("reset", "machine=w2", code=1)  # it can't be reached
+    assert "diary/pages has only its backup of" in left
+    assert "w2" not in lab.kubectl("get nodes"), left[-3000:]
+    with lab.rig.setting(HOMELAB_WORKERS="1"):
+        lab.run("restore_volumes", "machine=w2")
+        lab.wait_for_diary("diary", "w1")
+        assert lab.in_diary("diary", "cat /pages/mood") == "the last day"
+    lab.kubectl("delete namespace diary")
+    lab.rig.lab.start("w2")
+    lab.run("cluster")

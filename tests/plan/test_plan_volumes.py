@@ -1,17 +1,17 @@
-"""The plan of deploys/restore_volumes.py, for present volumes and for lost ones."""
+"""What restore_volumes.py, reset.py and cluster.py plan for present and for lost volumes."""
 
 from __future__ import annotations
 
 import json
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 from deploys.kubernetes.volumes import find_volumes
-from homelab.site import derived
 from tests.plan import answers, plans
 from tests.plan.cli import Ran, pyinfra
+from tests.unit.backup.claims import claim, database, instance, volume
 
 
 @pytest.fixture(autouse=True)
@@ -19,42 +19,51 @@ def repository(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HOMELAB_BACKUP", "sftp:vagrant@10.77.0.22:/home/vagrant/backup")
 
 
-def claim(namespace: str, name: str, volume: str) -> dict[str, Any]:
-    return {
-        "kind": "PersistentVolumeClaim",
-        "metadata": {"namespace": namespace, "name": name, "uid": volume.removeprefix("pvc-")},
-        "spec": {
-            "storageClassName": "local-path",
-            "volumeName": volume,
-            "accessModes": ["ReadWriteOnce"],
-            "resources": {"requests": {"storage": "1Gi"}},
-        },
-    }
+# photos/lost was on a machine that is gone. A run was killed when it had deleted the volume of
+# photos/killed, and before it made the new one.
+ITEMS = [
+    volume("pvc-1", "w1"), claim("photos", "data", "pvc-1"),
+    volume("pvc-2", "gone"), claim("photos", "lost", "pvc-2"),
+    claim("photos", "killed", "pvc-3"),
+    volume("pvc-4", "cp1"), claim("wiki", "data", "pvc-4"),
+]  # fmt: skip
+FOLDERS = {"w1": "pvc-1_photos_data", "cp1": "pvc-4_wiki_data"}
+LIST, CLAIMS, PLAN = "-xtype d", "get persistentvolumeclaims", "homelab/volumes plan"
+FAILS = {"success": False}
 
 
-def volume(name: str, node: str) -> dict[str, Any]:
-    expression = {"key": "kubernetes.io/hostname", "operator": "In", "values": [node]}
-    terms = [{"matchExpressions": [expression]}]
-    affinity = {"required": {"nodeSelectorTerms": terms}}
-    spec = {"storageClassName": "local-path", "nodeAffinity": affinity}
-    return {"kind": "PersistentVolume", "metadata": {"name": name}, "spec": spec}
+def offer(id="ab" * 32, hours=5, problem=""):
+    time = (datetime.now(UTC) - timedelta(hours=hours)).isoformat()
+    snapshot = {"id": id, "claim": "a/b", "kind": "consistent", "time": time, "bytes": 2_500_000}
+    return {"snapshot": None if problem else snapshot, "present_bytes": 7000, "problem": problem}
 
 
-def restore(folder: Path, *data: str) -> Ran:
-    """``photos/lost`` was on a machine that is gone. A run was killed when it had deleted the
-    volume of ``photos/killed``, and before it made the new one."""
+def run(folder, deploy, *data, says=(), away="", blank="", how="-y") -> Ran:
+    """``says``: other answers of all machines."""
     site = plans.site("lab")
     found = answers.declared(site)
-    items = [
-        volume("pvc-1", "w1"), claim("photos", "data", "pvc-1"),
-        volume("pvc-2", "gone"), claim("photos", "lost", "pvc-2"),
-        claim("photos", "killed", "pvc-3"),
-        volume("pvc-4", "cp1"), claim("wiki", "data", "pvc-4"),
-    ]  # fmt: skip
-    first = derived.control_planes(site)[0].name
-    found[first].insert(0, ("get persistentvolumeclaims", json.dumps({"items": items})))
+    if blank:
+        found[blank] = answers.bare(site)[blank]
+    for name, usual in found.items():
+        own = {
+            CLAIMS: json.dumps({"items": ITEMS}),
+            LIST: FOLDERS.get(name, ""),
+            "|| echo there": "there",
+            PLAN: json.dumps([offer()]),
+            **dict(says),
+        }
+        found[name] = [*own.items(), *(pair for pair in usual if pair[0] not in own)]
+    found.pop(away, None)
     flags = [word for item in data for word in ("--data", item)]
-    return pyinfra(folder, plans.FILES["lab"], found, "-y", *flags, deploy="restore_volumes")
+    return pyinfra(folder, plans.FILES["lab"], found, how, *flags, deploy=deploy)
+
+
+def restore(folder: Path, *data: str, **more) -> Ran:
+    return run(folder, "restore_volumes", *data, **more)
+
+
+def ran_on(ran, machine):
+    return [name for name, results in ran.steps if results.get(machine) == "Success"]
 
 
 def test_a_namespace(tmp_path: Path) -> None:
@@ -75,8 +84,9 @@ def test_other_machines_get_the_volumes_of_a_lost_one(tmp_path: Path) -> None:
         "Volumes: restore",
         "Volumes: start the pods",
     ]
-    restored = [c for c in ran.executed["w2"] if "pvc-2_photos_lost photos/lost gone" in c]
+    restored = [c for c in ran.executed["w2"] if "restore pvc-2_photos_lost photos/lost gone" in c]
     assert len(restored) == 1
+    assert f"--snapshot {'ab' * 32}" in restored[0]
     assert any("volumes='pvc-2 pvc-3'" in command for command in ran.executed["cp1"])
 
 
@@ -109,3 +119,86 @@ def test_a_new_claim_keeps_the_older_volume_that_the_cluster_has_bound_to_it():
     old, new = volume("pvc-1", "w1"), claim("photos", "data", "pvc-9")
     old["spec"]["claimRef"], new["spec"]["volumeName"] = {"uid": "9"}, "pvc-1"
     assert [v.folder for v in find_volumes(plans.site("lab"), [old, new])] == ["pvc-1_photos_data"]
+
+
+def test_the_plan_shows_the_snapshot_and_what_it_overwrites(tmp_path):
+    ran = restore(tmp_path, "namespace=wiki", "snapshot=01234567", how="--dry")
+    assert ran.err.count("wiki/data on cp1: gets snapshot abababab") == 1
+    assert "5 h old, 2.5 MB; OVERWRITES 7.0 kB" in ran.err
+    assert any("plan --snapshot 01234567 " in command for command in ran.executed["cp1"])
+
+
+@pytest.mark.parametrize(
+    ("answer", "said"),
+    [
+        (json.dumps([offer(problem="no backup")]), "photos/lost,photos/killed --data start=empty"),
+        (FAILS, "could not choose a snapshot for photos/data"),
+    ],
+    ids=["no backup", "no answer"],
+)
+def test_without_a_snapshot_no_pod_stops(tmp_path, answer, said):
+    ran = restore(tmp_path, "namespace=photos", says={PLAN: answer})
+    assert (ran.code, ran.steps) == (1, [])
+    assert said in ran.err
+
+
+@pytest.mark.parametrize(("hours", "chosen"), [(6, "11111111"), (60, "22222222")])
+def test_a_database_gets_its_primarys_snapshot_unless_that_is_stale(tmp_path, hours, chosen):
+    says = {
+        CLAIMS: json.dumps({"items": instance(1, "w1") + instance(2, "w2")}),
+        "get crd": "there",
+        "get clusters": json.dumps({"items": [database("db-1", [])]}),
+        PLAN: json.dumps([offer("1" * 64, hours), offer("2" * 64)]),
+    }
+    ran = restore(tmp_path, "only=missing", says=says, how="--dry")
+    assert f"login/db-1 on w1: gets snapshot {chosen}" in ran.err
+    assert "db-2 is deleted, and cloned again from db-1, which is restored" in ran.err
+
+
+def test_a_reset_backs_up_after_the_drain(tmp_path):
+    ran = run(tmp_path, "reset", "machine=w1")
+    assert "w1: backs up its volumes first: photos/data" in ran.err
+    assert [name.removeprefix("Leave: ") for name, _ in ran.steps if "Leave" in name] == [
+        "pods of w1 move away", "back up the volumes", "node w1", "end all pods",
+        "back up the last writes", "wipe the machine",
+    ]  # fmt: skip
+
+
+def test_one_failed_backup_keeps_the_whole_cluster(tmp_path):
+    ran = run(tmp_path, "reset", "cluster=lab", says={"volumes backup": FAILS})
+    assert (ran.code, ran.steps[-1][0]) == (1, "Leave: back up the volumes")
+
+
+@pytest.mark.parametrize(
+    ("target", "away"), [("machine=w1", ""), ("machine=w1", "w1"), ("cluster=lab", "")]
+)
+def test_a_reset_without_a_backup_must_be_asked_for(tmp_path, target, away):
+    how = {"says": {"|| echo there": ""}, "away": away}
+    flag = f"without_backup={target.partition('=')[2]}"
+    ran = run(tmp_path, "reset", target, "without_backup=w2", **how)
+    assert (ran.code, ran.steps) == (1, [])
+    assert "photos/data; nothing was changed" in ran.err
+    assert f"add: --data {flag}" in ran.err
+    assert ran_on(run(tmp_path, "reset", target, flag, **how), "cp1")
+
+
+def test_a_machine_is_not_just_dropped_from_the_inventory(tmp_path):
+    ran = run(tmp_path, "cluster", says={"get nodes -o name": "node/gone"})
+    assert (ran.code, ran.steps) == (1, [])
+    assert "still in the cluster, with the volumes photos/lost" in ran.err
+
+
+def test_a_blank_machine_blocks_its_volumes_before_it_joins(tmp_path, monkeypatch):
+    monkeypatch.delenv("HOMELAB_BACKUP")
+    ran = run(tmp_path, "cluster", blank="w1", says={LIST: ""})
+    steps = ran_on(ran, "w1")
+    assert steps.index("Volumes: no pod starts on a missing one") < steps.index("Workers: join")
+    assert "photos/data: its data on w1 is missing" in ran.err
+    assert "deploys/restore_volumes.py --data only=missing" in ran.err
+
+
+def test_no_machine_joins_while_its_volumes_are_unknown(tmp_path, monkeypatch):
+    monkeypatch.delenv("HOMELAB_BACKUP")
+    ran = run(tmp_path, "cluster", blank="w1", says={CLAIMS: FAILS})
+    assert (ran.code, ran.steps[-1][0]) == (1, "Volumes: no pod starts on a missing one")
+    assert "Traceback" not in ran.err

@@ -25,3 +25,23 @@ def test_drain(machine: Machine, get: str, code: int, drained: bool) -> None:
     said = machine.sh(command.get_raw_value())
     assert said.code == code
     assert (" drain x1 " in said.out) == drained
+
+
+@pytest.mark.parametrize("budgets", [True, False])
+def test_a_budget_keeps_the_node_in_service(machine: Machine, budgets: bool) -> None:
+    machine.program(
+        "kubectl",
+        """#!/bin/sh
+case "$*" in
+*" get node "*) echo node/x1 ;;
+*" apply "*) cat > /node ;;
+*--disable-eviction=true*) ;;
+*" drain "*) echo 'error when evicting pods/"db-1"' >&2; exit 1 ;;
+esac
+""",
+    )
+    (command,) = membership.drain_node._inner(node="x1", budgets=budgets)
+    said = machine.sh(command.get_raw_value())
+    assert said.code == int(budgets)
+    assert ("db-1" in said.err and "--data break_budgets=x1" in said.err) == budgets
+    assert ("unschedulable" in machine.read("/node")) != budgets

@@ -1,0 +1,110 @@
+"""The reset's part: no machine leaves with volumes that have no backup."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+
+from pyinfra import host, logger
+from pyinfra.api.exceptions import DeployError
+
+from deploys.backup.documents import VOLUMES_FOLDER, command
+from deploys.backup.programs.restic import Snapshot
+from deploys.backup.programs.volume_snapshots import CONSISTENT, copies
+from deploys.backup.volumes import reading
+from deploys.backup.volumes.claims import saved_as
+from deploys.run import Run
+from homelab.documents.volumes import VOLUMES
+from homelab.site.model import Machine
+from operations import restore
+from operations import volumes as steps
+
+
+def check_volumes(
+    run: Run, leaving: Sequence[Machine], reachable: Collection[str], anchor: Machine | None
+) -> frozenset[str]:
+    """List the machines' volumes, and return the machines that will back theirs up.
+
+    DeployError if a volume would have no backup, unless ``--data without_backup`` allows it.
+    """
+    allowed = str(host.data.get("without_backup")) == _target(run)
+    to_save, unsaved = set(), []
+    for machine in leaving:
+        name = machine.name
+        claims = [*map(saved_as, reading.folders(name))] if name in reachable else []
+        if claims and not allowed and reading.has(name, VOLUMES_FOLDER):
+            to_save.add(name)
+            logger.info(f"{name}: backs up its volumes first: {', '.join(claims)}")
+            for folder in reading.left_out(name):
+                logger.warning(f"{name}: NOT backed up, because of its CACHEDIR.TAG: {folder!r}")
+        elif claims:
+            logger.warning(f"{name}: stay in {VOLUMES}, with no new backup: {', '.join(claims)}")
+            unsaved += claims if run.phase(machine) != "none" else []  # or it has left already
+        elif name not in reachable:
+            try:
+                unsaved += _list_dead(run, name, anchor or _any_plane(run, name, reachable))
+            except DeployError as error:
+                logger.warning(str(error))
+                if anchor:  # a broken cluster can be deleted; the dead disk stays as it is
+                    unsaved.append(f"whatever volumes {name} has")
+    if unsaved and not allowed:
+        raise DeployError(
+            f"no backup of {', '.join(unsaved)}; nothing was changed. Deploy with "
+            "backup=Backup(…, volumes=True) while all machines run: docs/volumes.md. "
+            f"Or, if this data may be lost, add: --data without_backup={_target(run)}"
+        )
+    return frozenset(to_save)
+
+
+def _target(run: Run) -> str:
+    return run.site.name if host.data.get("cluster") else str(host.data.get("machine"))
+
+
+def _any_plane(run: Run, dead: str, reachable: Collection[str]) -> Machine:
+    if run.founding or run.anchor.name not in reachable:
+        raise DeployError(f"{dead}: no control plane can list its volumes")
+    return run.anchor
+
+
+def _list_dead(run: Run, dead: str, anchor: Machine) -> list[str]:
+    """List the newest backup of each volume of a dead machine; return those that have none."""
+    volumes = [one for one in reading.volumes(run.site, anchor.name) if one.home == dead]
+    snapshots = []
+    if volumes and reading.has(anchor.name, VOLUMES_FOLDER):
+        # plain restic: no deploy can bring newer programs while a machine is dead
+        words = f"{command('restic_volumes')} --no-lock snapshots --json"
+        snapshots = reading.ask_json(anchor.name, "list the volumes' backups", words) or []
+    saved = copies(map(Snapshot.parse, snapshots))
+    unsaved = []
+    for volume in volumes:
+        wanted = (saved_as(volume.folder), CONSISTENT)
+        if times := [copy.time for copy in saved if (copy.claim, copy.kind) == wanted]:
+            logger.warning(f"{dead}: {volume} has only its backup of {reading.age(max(times))}")
+        else:
+            logger.warning(f"{dead}: {volume} has no backup")
+            unsaved.append(str(volume))
+    return unsaved
+
+
+def back_up(run: Run) -> None:
+    """After the drain, while the machine can still stay."""
+    stay = f"To keep the machine in service: {reading.command('cluster')}"
+    steps.back_up(
+        name="Leave: back up the volumes",
+        advice=f"{_advice(run)}\n{stay}",
+        _timeout=reading.LIMIT_S,
+    )
+
+
+def back_up_last_writes(run: Run) -> None:
+    """A drain leaves the pods of DaemonSets, and a cluster that is deleted has no drain."""
+    restore.wipe_cluster(name="Leave: end all pods")
+    steps.back_up(
+        name="Leave: back up the last writes", advice=_advice(run), _timeout=reading.LIMIT_S
+    )
+
+
+def _advice(run: Run) -> str:
+    return (
+        "Do not erase this machine's disk. Remove the cause, and run the same command again. "
+        f"Or, if the data may be lost, add: --data without_backup={_target(run)}"
+    )
