@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from deploys.backup.programs import volume_backup, volume_reader, volume_records, volume_restore
-from tests.unit.backup.repositories import install, machine
+from tests.unit.backup.repositories import install, machine, released
 from tests.unit.backup.volume_machine import CLAIM, NAME, RESTORE, TAG, Worker, content
 
 OLD = {"file": "old"}
@@ -123,6 +123,13 @@ def test_owners_modes_and_links_come_back(blank, back_up):
     assert (blank.folder / "soft").readlink() == Path("/nowhere")
 
 
+def test_a_repository_that_the_release_wrote_is_restored_and_goes_on(tmp_path):
+    worker = Worker(machine(tmp_path, "w1", **released(tmp_path)))
+    worker.does(*RESTORE)
+    assert content(worker.folder) == {"album/file": "old"}
+    worker.does()
+
+
 def test_folders_that_are_left_out_survive(blank):
     for name in ("films", "x/$HOME [a]\\ ", "*"):
         blank.write({f"{name}/CACHEDIR.TAG": TAG, f"{name}/sub/a.mkv": "film"})
@@ -198,8 +205,7 @@ def test_a_volume_that_began_anew_does_not_replace_the_backup(blank, back_up):
 
 def test_a_volume_of_the_release_goes_on_and_is_thinned(blank):
     released_backup(blank)
-    assert CLAIM in blank.does("--first")
-    assert blank.does("--first") == ""
+    blank.does()
     for when in ("01 01", "01 02", "02 01", "03 01"):
         released_backup(blank, "--time", f"2020-01-{when}:00:00")
     blank.does("thin")

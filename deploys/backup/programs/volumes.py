@@ -28,7 +28,6 @@ def parser() -> argparse.ArgumentParser:
     backup = add("backup", help="one snapshot of each volume; the default")
     backup.add_argument("folders", nargs="*")
     backup.add_argument("--allow-anew", action="store_true", help="a new folder is no failure")
-    backup.add_argument("--first", action="store_true", help="only those that were never saved")
     accept = add("accept", help="go on with data that began anew")
     accept.add_argument("claims", nargs="+", metavar="NAMESPACE/CLAIM")
     restore = add("restore", help="put back the newest snapshot before a time")
@@ -49,12 +48,8 @@ def parser() -> argparse.ArgumentParser:
 
 
 def main(settings: Settings, argv: list[str]) -> int:
-    args = parser().parse_args(["backup", *argv] if argv in ([], ["--first"]) else argv)
+    args = parser().parse_args(argv or ["backup"])
     match args.command:
-        case "backup" if args.first:
-            records = {one.name: one.read() or Record() for one in present(settings)}
-            if first := [name for name, one in records.items() if not (one.saved or one.anew)]:
-                back_up(settings, first, allow_anew=True)
         case "backup":
             back_up(settings, args.folders, args.allow_anew)
         case "accept":
