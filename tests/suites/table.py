@@ -57,6 +57,14 @@ def _application(name, about, test) -> Suite:
     )  # fmt: skip
 
 
+def _storage(name, about, test) -> Suite:
+    """The starter's manifests without Argo CD and Cilium, which take long to build."""
+    code = (*CONTAINERS, "platform", "docs/volumes.md")
+    return _cluster(
+        name, about, test, options=(*LONG, BRIDGE), code=code, HOMELAB_CONTROL_PLANES="1"
+    )
+
+
 def _vm(name, about, *tests) -> Suite:
     return Suite(name, about, _tests("vms", tests), LONG, (*DEPLOY, "tests/vms"))
 
@@ -147,7 +155,9 @@ _ALL = (
     _application("login", "a friend logs in by Keycloak", "d_login"),
     _application("prometheus", "alerts", "d_prometheus"),
     _application("valkey", "Valkey when its primary dies", "d_valkey"),
-    _application("volumes", "backup and restore of an application's data", "d_volumes"),
+    _storage("volumes", "backup and restore of an application's data", "d_volumes"),
+    _storage("database", "PostgreSQL under writes: a restore, a blank machine, a new cluster",
+             "d_database"),
     _installed("debian-12", "docs/rack.md on a VM as the installer leaves it, with a fixed address",
                "rack", "bookworm"),
     _installed("debian-13", "the same with Debian 13 and DHCP", "rack", "trixie"),
