@@ -27,6 +27,7 @@ from homelab.site.fault import without_secrets
 from homelab.site.inventory import load_inventory
 from homelab.site.lock import has_own_lock, missing_lock, used_versions
 from homelab.site.ports import NODE_PORTS, needed_ports, node_ports_on_wire
+from homelab.site.rules.backup import weaknesses
 from homelab.site.rules.cilium import value_at
 from homelab.site.rules.own_settings import PARTS
 from homelab.site.rules.ranges import is_in_dhcp_range
@@ -82,6 +83,7 @@ def conclusion(site: Site, file: str) -> tuple[str, str]:
             ' Warning: kubernetes.cni "bridge" ignores NetworkPolicies, so every pod, also a'
             " friend's, reaches all applications and your LAN; see docs/migrate-to-cilium.md."
         )
+    valid += "".join(f" Warning: {text}." for text in weaknesses(site))
     if problem := versions.too_old(site.kubernetes.version):
         verdict = f"{valid} This version {problem}: {versions.UPGRADE}. Then:"
         return verdict, f"./nox -s check -- {inventory}"

@@ -72,7 +72,9 @@ def test_all_metrics_of_the_alerts_exist(platform: Platform) -> None:
 def test_drift_is_clean_with_the_whole_default_starter(platform: Platform) -> None:
     listed = yaml.safe_load((starter.FOLDER / "kustomization.yaml").read_text())["resources"]
     platform.wait_until_synced(*(line.partition("/")[0] for line in listed))
+    platform.kubectl("create service loadbalancer web --tcp=80")  # as in docs/services.md
     assert platform.drift_findings("alerts") == set()
+    platform.kubectl("delete service web")
 
 
 def test_a_dead_machine_is_reported_once(rig: Rig, platform: Platform) -> None:

@@ -90,9 +90,9 @@ class Platform:
 
         return Condition(f"{expected} in {words}", unmet)
 
-    def drift_findings(self, inventory: str = "platform") -> set[str]:
+    def drift_findings(self, inventory: str = "") -> set[str]:
         """Without the node port 30080 of the lab's own workload, which is not declared here."""
-        file = self.rig.folder / f"{inventory}.py"
+        file = self.rig.folder / f"{inventory}.py" if inventory else self.inventory
         found = until_clean(self.rig, SETTLED_S, inventory=str(file)).ids
         return found - {f"service.node-port/cluster/{workload.NAMESPACE}-{workload.NAME}"}
 
