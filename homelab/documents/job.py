@@ -16,6 +16,10 @@ UNITS = "/etc/systemd/system"
 STAMPS = "/var/lib/homelab/jobs"
 NO_RETRY = 75  # exit code of a failure that only the timer's next run should try again
 ON_CONTROL_PLANE = "ConditionPathExists=/etc/kubernetes/admin.conf"
+_STAMP = (
+    f"mkdir -p {STAMPS}; if [ $$SERVICE_RESULT = success ]; "
+    "then touch $$0.done; rm -f $$0.failed; else : >>$$0.failed; fi"
+)
 
 
 @dataclass(frozen=True)
@@ -36,7 +40,6 @@ class Job:
 
     @property
     def service(self) -> str:
-        stamp = f"{STAMPS}/{self.name}"
         return f"""\
 [Unit]
 Description={self.what}
@@ -51,8 +54,7 @@ RestartSec={self.again}
 RestartPreventExitStatus={NO_RETRY}
 Environment=NOTIFY_AFTER={self.tries} NOTIFY_SHARED={int(self.shared)}
 {self.service_lines}
-ExecStopPost=-/bin/sh -c 'mkdir -p {STAMPS}; if [ $$SERVICE_RESULT = success ]; \\
-  then touch $$0.done; rm -f $$0.failed; else : >>$$0.failed; fi' {stamp}
+ExecStopPost=-/bin/sh -c '{_STAMP}' {STAMPS}/{self.name}
 """
 
     @property

@@ -85,7 +85,7 @@ def test_lock_and_manifest_must_agree() -> None:
 def test_an_artefact_without_any_checksum_is_refused() -> None:
     declared = site()
     kubeadm = table.needed(declared, CP)[0]
-    with pytest.raises(ArtefactError, match=rf"is known for kubeadm {VERSION}: .*; ./nox -s lock"):
+    with pytest.raises(ArtefactError, match=rf"is known for kubeadm {VERSION}: .*: ./nox -s lock"):
         location.checksum(declared, kubeadm)
 
 

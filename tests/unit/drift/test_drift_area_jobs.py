@@ -28,7 +28,7 @@ def sh(tmp_path):
 
 
 def end_run(sh, result):
-    line = DRILL.service.partition("ExecStopPost=-")[2].replace("\\\n", " ").replace("$$", "$")
+    line = DRILL.service.partition("ExecStopPost=-")[2].replace("$$", "$")
     sh(f"SERVICE_RESULT={result} {shlex.join(shlex.split(line))}")
 
 
