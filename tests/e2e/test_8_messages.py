@@ -47,7 +47,7 @@ def declared(rig: Rig) -> Iterator[str]:
     change = f"reader={public!r}, notify={str(options)!r}"
     nas = rig.workers[-1]
     rig.changes["HOMELAB_BACKUP"] = f"sftp:vagrant@{rig.address(nas)}:/home/vagrant/messages"
-    yield str(sites.changed(rig, "messages", f"{change}, backup=_lab.backup.replace(volumes=True)"))
+    yield str(sites.changed(rig, "messages", change))
     del rig.changes["HOMELAB_BACKUP"]
     gone = deploy(rig, "messages-gone")
     assert gone.returncode == 0, gone.output[-3000:]

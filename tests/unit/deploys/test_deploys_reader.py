@@ -35,7 +35,7 @@ from tests.unit.preflight.surveys import sound
 REPO = Path(__file__).resolve().parents[3]
 MARK = "0123456789abcdef"
 SWITCH = Switch(address="192.168.0.2", ssh_user="admin")
-BACKUP = Backup(repository="sftp:backup@nas:/srv/backup", ssh_key="/nowhere")
+BACKUP = Backup(volumes=True, repository="sftp:backup@nas:/srv/backup", ssh_key="/nowhere")
 SITES = pytest.mark.parametrize(
     "site",
     [lab(reader=READER), rack(reader=READER), rack(reader=READER, switch=SWITCH, backup=BACKUP)],
