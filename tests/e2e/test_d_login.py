@@ -135,9 +135,14 @@ def test_a_friends_pod_reaches_its_own_service_and_no_other(
     rig.root(friend, f"{ask} run {web}")
     rig.root(friend, f"{ask} run client --image={platform.busybox} -- sleep 9999")
     platform.kubectl(f"run client --image={platform.busybox} -- sleep 9999")
-    get, other = "exec client -- timeout 5 wget -qO-", "http://keycloak.login/realms/home"
-    own = platform.prints(f"-n friends {get} http://web/hostname", "web")
-    wait_for([own, platform.prints(f"{get} {other}", "public_key")], SYNCED_S)
+    mine, keycloak = (
+        platform.kubectl(f"get service {name} -o jsonpath={{.spec.clusterIP}}").strip()
+        for name in ("web -n friends", "keycloak -n login")
+    )
+    get, other = "exec client -- timeout 5 wget -qO-", f"http://{keycloak}/realms/home"
+    named = platform.prints("-n friends exec client -- nslookup web || :", mine)
+    own = platform.prints(f"-n friends {get} http://{mine}/hostname", "web")
+    wait_for([named, own, platform.prints(f"{get} {other}", "public_key")], SYNCED_S)
     assert "public_key" not in platform.kubectl(f"-n friends {get} {other} || :")
     rig.root(friend, f"{ask} delete pod/web pod/client service/web --now")
     platform.kubectl("delete pod client --now")
