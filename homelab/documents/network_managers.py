@@ -2,7 +2,7 @@
 
 Disabling them is not enough: udev starts ``ifup@PORT.service`` for the installer's
 ``allow-hotplug`` (80-ifupdown.rules), and a package that is installed later enables its unit.
-netplan needs nothing here: it writes files for NetworkManager or networkd, where ours come first.
+netplan has no unit to stop: it writes files for NetworkManager or networkd, where ours come first.
 """
 
 from __future__ import annotations
@@ -16,6 +16,11 @@ UNITS = (
     *("dhcpcd.service", "dhcpcd@.service", "connman.service"),
 )
 PATTERNS = tuple(unit.replace("@", "@*") for unit in UNITS)  # for systemctl
+# Without their manager, these delay network-online.target, and so kubelet, by 60 s and 120 s.
+WAITING = ("NetworkManager-wait-online.service", "connman-wait-online.service")
+# Hides the file of this name in /run, by which netplan 1.1 makes a boot wait for its own interfaces
+# (src/networkd.c, _netplan_networkd_write_wait_online).
+NETPLAN_WAIT = "/etc/systemd/system/systemd-networkd-wait-online.service.d/10-netplan.conf"
 
 
 def drop_ins(site: Site, marker: str) -> list[Document]:
@@ -24,4 +29,7 @@ def drop_ins(site: Site, marker: str) -> list[Document]:
     Unlike a mask, a rollback early in a boot ends it in time for that boot.
     """
     text = header(site, "network") + f"[Unit]\nConditionPathExists=!{marker}\n"
-    return [Document(f"/etc/systemd/system/{unit}.d/homelab.conf", text) for unit in UNITS]
+    return [
+        *(Document(f"/etc/systemd/system/{unit}.d/homelab.conf", text) for unit in UNITS + WAITING),
+        Document(NETPLAN_WAIT, header(site, "network")),
+    ]

@@ -120,3 +120,8 @@ def test_another_manager(rig: Rig, address: str, script: str, interface: str) ->
     reboot(rig)
     check_rollback(rig, interface, address)
     check_change(rig, "bond0", address)
+
+
+def test_the_boot_did_not_wait_for_the_bridge_of_netplan(rig: Rig) -> None:
+    state = rig.root(MACHINE, "systemctl show -P ActiveState systemd-networkd-wait-online")
+    assert state != "failed\n"

@@ -108,11 +108,31 @@ def test_the_address_on_a_leg_is_a_difference(tmp_path: Path) -> None:
     assert f"eno1 has the address {BONDED.address}, which belongs to bond0" in said
 
 
-@pytest.mark.parametrize("unit", ["ifup@", "networking", "NetworkManager", "dhcpcd"])
+@pytest.mark.parametrize(
+    "unit",
+    [
+        *("ifup@", "networking", "NetworkManager", "dhcpcd"),
+        *("NetworkManager-wait-online", "connman-wait-online"),
+    ],
+)
 def test_no_other_manager_starts_beside_the_layer(unit: str) -> None:
     layer = network(SITE, BONDED, BARE)
     text = document(layer, f"/etc/systemd/system/{unit}.service.d/homelab.conf").text
     assert f"ConditionPathExists=!{document(layer, DROP_IN).path}\n" in text
+
+
+def test_a_boot_does_not_wait_for_the_interfaces_of_netplan(tmp_path: Path) -> None:
+    unit = "systemd/system/systemd-networkd-wait-online.service"
+    files = {
+        f"/etc/{unit}": "[Service]\nExecStart=wait-online\n",
+        f"/run/{unit}.d/10-netplan.conf": "[Service]\nExecStart=\nExecStart=wait-online -i br0\n",
+        **{each.path: each.text for each in network(SITE, BONDED, BARE).documents},
+    }
+    for path, text in files.items():
+        (tmp_path / path[1:]).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / path[1:]).write_text(text)
+    read = shell(f"{tool('systemd-analyze')} --root={tmp_path} cat-config {unit} | grep ^Exec")
+    assert read.splitlines() == ["ExecStart=wait-online"]
 
 
 def test_a_single_port_gets_its_settings_now_and_at_each_boot(tmp_path: Path) -> None:
