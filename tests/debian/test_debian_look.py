@@ -16,7 +16,8 @@ PACKAGES = ("restic", "python3", "python3-minimal", "python3.11", "python3.11-mi
 SOURCE = """cd /mnt/debs; for f in *.deb; do
     dpkg-deb -f $f; echo "Filename: ./$f\nSize: $(stat -c %s $f)"
     echo "SHA256: $(sha256sum <$f | cut -c-64)\n"; done >Packages
-rm -f /etc/apt/sources.list.d/*; echo 'deb [trusted=yes] file:/mnt/debs ./' >/etc/apt/sources.list"""
+rm -f /etc/apt/sources.list.d/*
+echo 'deb [trusted=yes] file:/mnt/debs ./' >/etc/apt/sources.list"""
 FILES = "find /etc /root /tmp /usr /var -type f -printf '%p %T@\\n' | sort"
 
 

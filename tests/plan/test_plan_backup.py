@@ -33,7 +33,7 @@ def living(*more):
 
 
 def restore(folder: Path, found: answers.Answers, *data: str, how: tuple[str, ...]) -> Ran:
-    found["cp1"] += [shown(), (SAVE, '{"pinned": "0123abcd"}')]
+    found["cp1"][:0] = [shown(), (SAVE, '{"pinned": "0123abcd"}')]
     flags = [word for item in data for word in ("--data", item)]
     return pyinfra(folder, plans.FILES["lab"], found, *how, *flags, deploy="restore")
 
@@ -153,7 +153,7 @@ def test_new_authorities_replace_those_of_the_backup(tmp_path: Path) -> None:
 )
 def test_an_empty_cluster_begins_only_without_backups_or_on_demand(tmp_path, said, why):
     found = {n: [*answers.NO_FILES, *a] for n, a in answers.bare(plans.site("lab")).items()}
-    found["cp1"].insert(0, (answers.BACKUPS, said))
+    found["cp1"].append((answers.BACKUPS, said))
     ran = plans.plan("lab", tmp_path, found, "-y")
     assert (ran.code, ran.steps) == (1, [])
     assert why in ran.err
