@@ -11,6 +11,7 @@ from pyinfra import host
 
 from deploys.backup import choice, restore
 from deploys.backup import steps as backup
+from deploys.backup.volumes import missing
 from deploys.kubernetes import (
     first_control_plane,
     health,
@@ -35,6 +36,7 @@ def main() -> None:
     run, machine = this_run(), this_machine()
     site = run.site
     choice.refuse_empty_cluster(run)
+    missing.check(run, machine)
 
     stage.note_stage(name="Stage: prepare every machine")
     if run.snapshot and machine == run.anchor:
@@ -117,6 +119,7 @@ def main() -> None:
             restore.read_backup(run)
         stage.note_stage(name="Stage: wipe the present cluster")
         restore.wipe_cluster(run, machine)
+    missing.block(run, machine)
 
     stage.note_stage(name="Stage: the first control plane")
     if machine in first_control_plane.new_control_planes(run):
@@ -182,6 +185,7 @@ def main() -> None:
         restore.finish()
     if machine == run.anchor:
         health.print_summary(run)
+    missing.finish(run, machine)
 
 
 if pyinfra.is_cli:

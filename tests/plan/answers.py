@@ -58,6 +58,7 @@ def bare(site: Site) -> Answers:
     secret: list[Answer] = [
         ("tar -c -C /etc/kubernetes/pki", CA_KEYS),
         ("cat /etc/kubernetes/admin.conf", KUBECONFIG),
+        ("get persistentvolumeclaims", '{"items": []}'),
         (BACKUPS, "[]"),
     ]
     return {
@@ -104,6 +105,7 @@ def _declared(run: Run, machine: Machine, survey: list[str]) -> list[Answer]:
         ("echo met; else echo open", "met"),
         (TrafficProven().command(), run.declaration),
         ("cat /etc/kubernetes/admin.conf", KUBECONFIG),
+        ("get persistentvolumeclaims", '{"items": []}'),
         (Nodes().command(), nodes(site)),
         ("repository status", "[]"),
         (DnsPlaces().command(), "\n".join(m.name for m in derived.nodes(site)[:2])),

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from facts.backup import Backups
+from facts.kubeadm_state import Kubeadm
 from facts.layer import APPLIED
 from homelab.versions import parse
 from tests.plan import answers, plans
@@ -175,7 +176,16 @@ def test_a_backup_is_less_than_an_hour_old(
 
 def test_no_upgrade_begins_without_its_pinned_backup(tmp_path, monkeypatch):
     monkeypatch.setenv("HOMELAB_BACKUP", "sftp:vagrant@10.77.0.22:/home/vagrant/backup")
-    more = [*answers.NO_FILES, ("restore save before-upgrade", '{"pinned": null}')]
+    config = {
+        "metadata": {"resourceVersion": "1"},
+        "data": {"ClusterConfiguration": "kind: ClusterConfiguration"},
+    }
+    asked = f"@@ask config\n{json.dumps(config)}\n@@answer 0 \n@@ask server\n{{}}\n@@answer 1 "
+    more = [
+        *answers.NO_FILES,
+        (Kubeadm().command(), asked),
+        ("restore save before-upgrade", '{"pinned": null}'),
+    ]
     ran = plan(tmp_path, dict.fromkeys(NODES, BEFORE), "-y", more=more)
     assert ran.code == 1
     assert ran.steps[-1] == ("Upgrade: a pinned backup, as the way back", {"cp1": "Error"})
