@@ -123,6 +123,8 @@ def _keep_passwords(run: Run) -> None:
         controller.write_private(
             name="Backup: password on this controller", path=str(file), text=lambda: text
         )
+    elif file.stat().st_mode & 0o077:
+        repositories.warn(f"other users may read the passwords: chmod 600 {file}")
 
 
 def _cluster_files(run: Run) -> Layer:

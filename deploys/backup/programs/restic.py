@@ -19,9 +19,12 @@ from .environment import Credentials
 from .settings import Repository, Settings
 
 ANSWER_S = 60  # for a question that reads one small file
-# restic has an exit code for a missing repository only since 0.17. These are its backends' words.
+# restic has an exit code for a missing repository only since 0.17. These are its backends' words;
+# S3 also says of a revoked access key that it "does not exist".
 MISSING = re.compile(
-    r"unable to open config file: .*(does not exist|doesn't exist|no such file|not ?found|: 404\b)",
+    r"repository does not exist: unable|unable to open config file: .*("
+    r"(file|specified (key|bucket|blob|container)|<config/?>) does not exist|object doesn't exist"
+    r"|no such file|object not found|: 404\b)",
     re.IGNORECASE,
 )
 
