@@ -79,7 +79,7 @@ def examine(settings: Settings, folder: Path) -> Archive:
             raise Failure(f"pki/{name} is missing or empty")
     objects, ca = etcd_file.objects(folder / ETCD), digest((folder / CA).read_text())
     secrets = (value for name, value in objects.items() if name.startswith("secrets/"))
-    if not _text(folder / KEY) and any(value[:8] == b"k8s:enc:" for value in secrets):
+    if not _text(folder / KEY) and any(bytes(value[:8]) == b"k8s:enc:" for value in secrets):
         raise Failure("the Secrets are encrypted, and their key is missing")
     made_with = _of_lock(folder) | _of_objects(objects)
     made_with |= json.loads(_text(folder / MADE_WITH) or "{}")
