@@ -6,7 +6,6 @@ import json
 import re
 import shutil
 import subprocess
-from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -15,14 +14,11 @@ import yaml
 
 from deploys.kubernetes.volumes import CLASS
 from homelab.artefacts import starter
-from homelab.artefacts.verified import sha256
 from homelab.documents import platform
 from homelab.documents.apiserver import LOGIN
 from homelab.documents.volumes import VOLUMES
-from homelab.lab.errors import LabError
-from homelab.lab.paths import cache_root
 from homelab.lab.recipes import golang
-from homelab.lab.recipes.parts import ARGO_CD
+from homelab.lab.recipes.parts import ARGO_CD, image_version
 from homelab.site import Login, Platform
 from tests.built.programs import real_program
 from tests.unit.documents.document_sites import lab
@@ -33,16 +29,14 @@ URL = "https://git.example.org/me/platform.git"
 
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
-    """A copy with Argo CD's manifests from its source, which is what the URL serves. Other URLs
+    """A copy with Argo CD's manifests of the version that the lab builds. Other URLs
     become a namespace: chapter 12 of tests/e2e has their manifests."""
     copy = tmp_path / "platform"
     shutil.copytree(starter.FOLDER, copy)
-    manifests = starter.manifests()
-    source = cache_root() / f"go/mod/{ARGO_CD}@v{manifests.version}/manifests/install.yaml"
-    with suppress(LabError):  # Go unpacks a module before it says that it is too old to build it
-        golang.describe(ARGO_CD, manifests.version)
-    assert sha256(source) == manifests.sha256
-    shutil.copy(source, copy / "argo-cd")
+    built, pin = image_version("argocd"), starter.manifests().version
+    source = Path(golang.describe(ARGO_CD, built)["Dir"]) / "manifests/install.yaml"
+    text = source.read_text().replace(f":v{built}\n", f":v{pin}\n")
+    (copy / "argo-cd" / source.name).write_text(text)
     file = copy / "argo-cd/kustomization.yaml"
     file.write_text(file.read_text().replace(starter.url(), source.name))
     for file in copy.glob("*/kustomization.yaml"):
