@@ -18,7 +18,7 @@ FOLDER = shell.ROOT / "platform"
 ARGO_CD = FOLDER / "argo-cd"
 URL = re.compile(r"(?<=  - )https://\S+")
 # Of the manifests at their tag. GitHub has checksums only of files that are attached to a release.
-SHA256 = "d66136c93d0bb5af563e5dc784dfdf1276e13a2e2dbcd559454c84ebebcfbb04"
+SHA256 = "5c6cc5d6f5ceb096106c593680ef0b99c49e70a0186bc8cd6f8c8ea868025d5e"
 
 
 @cache

@@ -7,7 +7,7 @@ namespace: argocd
 resources:
   - namespace.yaml
   - sops-plugin.yaml
-  - https://raw.githubusercontent.com/argoproj/argo-cd/v3.6.7/manifests/install.yaml
+  - https://raw.githubusercontent.com/argoproj/argo-cd/v3.6.6/manifests/install.yaml
 images:
   # Valkey is Redis under its old licence (BSD); Redis 8 has others.
   - name: public.ecr.aws/docker/library/redis
