@@ -68,7 +68,7 @@ def settings(site: Site, machine: Machine) -> Settings:
     return replace(
         found,
         cluster_repository=repository(site.backup.repository, CLUSTER_FOLDER),
-        authorities=tuple(SHARED_PKI.split()),
+        authorities=tuple(shlex.split(SHARED_PKI)),
         encryption=Path(apiserver.ENCRYPTION) if site.kubernetes.encrypt_secrets else None,
         static_pods=FIND_STATIC_PODS,
         etcdctl=tuple(shlex.split(etcdctl(["127.0.0.1"]))),

@@ -13,7 +13,7 @@ from homelab.site.fault import SiteError
 from homelab.site.load import REPO, execute
 
 # Each controller has its own.
-INSTALLED = (
+INSTALLED: tuple[Path | str, ...] = (
     *(REPO / package for package in ("homelab", "facts", "operations", "deploys")),
     *("/proc", "/sys", "/dev", "/run", "/usr/lib", "/usr/share", sysconfig.get_path("stdlib")),
 )

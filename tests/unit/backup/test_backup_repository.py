@@ -68,6 +68,18 @@ def test_a_repository_whose_password_was_cut_restores_whole(tmp_path):
     assert (tmp_path / "out/pki/ca.key").read_text() == "the text of ca.key\n"
 
 
+def test_the_manual_ends_a_weak_password(tmp_path):
+    make_repository(tmp_path / "nas", "k7")
+    own, new = (
+        opened_by(tmp_path / "nas", tmp_path / name, credentials.of_cluster(text))
+        for name, text in (("own", "RESTIC_PASSWORD=k7$Qm"), ("new", "RESTIC_PASSWORD='k7$Qm'"))
+    )
+    (tmp_path / "typed").write_text("k7$Qm")
+    Restic(own).run("key", "passwd", "--new-password-file", tmp_path / "typed")
+    repository.accept(own, new.folder)
+    assert repository.status(Restic(new), []) == ["unsaved"]
+
+
 @pytest.mark.parametrize("typed", ['"k7$Qm2vXp9Lr"', "k7$Qm2vXp9Lr"])
 def test_its_volumes_open_with_the_first_line_alone(tmp_path, typed):
     address = released(tmp_path)["volumes_repository"].address
