@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from deploys.backup.volumes.plan import KEYS
+from deploys.backup.volumes.choice import KEYS as VOLUME_DATA
 from facts.keys import PATHS
 from homelab.documents.backup import ENVIRONMENT, FOLDER
 from homelab.lab.__main__ import parser as lab_parser
@@ -110,7 +110,7 @@ def check_pyinfra(arguments: list[str]) -> None:
     source = "".join(path.read_text() for path in (REPO / "deploys").rglob("*.py"))
     for key in (item.partition("=")[0] for item in data):
         read = rf'host\.data\.{key}\b|(host\.data\.get|_typed|_switch)\("{key}"'
-        assert key in KEYS or re.search(read, source), f"no --data {key}"
+        assert key in VOLUME_DATA or re.search(read, source), f"no --data {key}"
     check_files([w for w in arguments if not w.startswith("-") and w not in data])
 
 
@@ -178,7 +178,7 @@ def test_settings_exist(page: Path) -> None:
     for code in inline(page):
         if found := re.match(rf"({'|'.join(SETTINGS)})\.([a-z]\w*)", code):
             assert found[2] in fields(SETTINGS[found[1]]), code
-        data = KEYS if page.name == "volumes.md" else ()  # its table of --data
+        data = VOLUME_DATA if page.name == "volumes.md" else ()  # its table of --data
         assert not (strange := {*unknown_keys(f"Any({code})")} - {*data}), strange
     for fence in fences(page):
         if fence.info == "python":
