@@ -199,6 +199,6 @@ def test_a_blank_machine_blocks_its_volumes_before_it_joins(tmp_path, monkeypatc
 
 def test_no_machine_joins_while_its_volumes_are_unknown(tmp_path, monkeypatch):
     monkeypatch.delenv("HOMELAB_BACKUP")
-    ran = run(tmp_path, "cluster", blank="w1", says={CLAIMS: FAILS})
+    ran = run(tmp_path, "cluster", blank="w1", says={CLAIMS: FAILS, "could not list": FAILS})
     assert (ran.code, ran.steps[-1][0]) == (1, "Volumes: no pod starts on a missing one")
     assert "Traceback" not in ran.err
