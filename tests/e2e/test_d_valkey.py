@@ -67,7 +67,9 @@ def test_only_declared_clients_can_connect(platform: Platform) -> None:
 
 
 def test_drift_is_clean(platform: Platform) -> None:
-    assert platform.drift_findings() == set()
+    """But for the two bare pods of this chapter."""
+    clients = {f"pod.no-controller/cluster/{name}-client" for name in ("friend", "stranger")}
+    assert platform.drift_findings() == clients
 
 
 def find_primary(rig: Rig, platform: Platform) -> str:
