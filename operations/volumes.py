@@ -13,7 +13,7 @@ from pyinfra.api import StringCommand, operation
 from pyinfra.api.exceptions import DeployError
 
 from homelab import shell
-from homelab.documents.volumes import PROGRAM, VOLUMES
+from homelab.documents.volumes import PROGRAM, RESTIC, VOLUMES
 from operations.kubeadm import KUBECTL
 from operations.step import AGAIN, fail_unanswered, or_else, step_script
 
@@ -88,9 +88,19 @@ def block_missing(folders: Callable[[], Sequence[str]]) -> Generator[StringComma
 
 
 @operation()
-def back_up(advice: str) -> Generator[StringCommand, None, None]:
-    """Back up all volumes of the machine, or fail with ``advice``."""
-    yield StringCommand(step_script(or_else(f"{PROGRAM} backup", f"echo {shlex.quote(advice)}")))
+def back_up(advice: str, verify: bool = False) -> Generator[StringCommand, None, None]:
+    """Back up all volumes of the machine, or fail with ``advice``. ``verify``: read them back."""
+    command = f"{PROGRAM} backup{' --verify' * verify}"
+    yield StringCommand(step_script(or_else(command, f"echo {shlex.quote(advice)}")))
+
+
+@operation()
+def save_replaced(folders: Mapping[str, str]) -> Generator[StringCommand, None, None]:
+    """Save ``folders`` whose pods have ended, so that only their id restores them."""
+    for folder, claim in folders.items():
+        save = shlex.join((RESTIC, "backup", "--quiet", f"--tag=replaced/{claim}", folder))
+        script = f"[ ! -d {VOLUMES}/{shlex.quote(folder)} ] || {{ cd {VOLUMES} && {save}; }}"
+        yield StringCommand(step_script(or_else(script, f"echo {shlex.quote(STOPPED)}")))
 
 
 @operation()

@@ -156,12 +156,20 @@ def test_a_new_tag_neither_hides_the_backup_nor_leads_through_a_link(blank, tmp_
     assert blank.restic("dump", "latest", f"/{NAME}/way/a") == "film"
 
 
+def test_a_folder_that_somebody_has_made_is_backed_up_too(blank):
+    (blank.settings.volumes / "Media").mkdir()
+    (blank.settings.volumes / "Media/film").write_text("long")
+    blank.does("backup", "--verify")
+    assert blank.restic("dump", "--tag", "media/media", "latest", "/Media/film") == "long"
+
+
 def test_a_damaged_pack_costs_no_data_and_fails_the_drill(worker):
     first = worker.asks("list")[0]["id"]
     worker.write(new := {"file": os.urandom(20_000).hex()})
     worker.does()
     assert CLAIM in worker.does("drill")
     damage_largest_pack(worker)
+    assert (worker.run("backup", "--verify"), "can't be read" in worker.said) == (1, True)
     assert (worker.run("drill"), worker.run(*RESTORE)) == (1, 1)
     assert content(worker.folder) == new
     assert "stays in" in worker.does(*RESTORE, "--snapshot", first)

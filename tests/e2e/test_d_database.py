@@ -91,6 +91,8 @@ def test_a_backup_under_writes_comes_back_with_its_replica(lab: Storage) -> None
     lab.run("restore_volumes", "namespace=login")
     assert before <= rows(lab)
     assert not later & rows(lab)
+    saved = lab.rig.root("cp1", "/usr/local/lib/homelab/restic-volumes snapshots")
+    assert all(f"replaced/login/database-{number}" in saved for number in (1, 2))
     check_replica(lab)
 
 

@@ -32,10 +32,11 @@ LIST, CLAIMS, PLAN = "-xtype d", "get persistentvolumeclaims", "homelab/volumes 
 FAILS = {"success": False}
 
 
-def offer(id="ab" * 32, hours=5, problem=""):
+def offer(id="ab" * 32, hours=5, problem="", free=10**9):
     time = (datetime.now(UTC) - timedelta(hours=hours)).isoformat()
     snapshot = {"id": id, "claim": "a/b", "kind": "consistent", "time": time, "bytes": 2_500_000}
-    return {"snapshot": None if problem else snapshot, "present_bytes": 7000, "problem": problem}
+    sizes = {"present_bytes": 7000, "free_bytes": free}
+    return {"snapshot": None if problem else snapshot, **sizes, "problem": problem}
 
 
 def run(folder, deploy, *data, says=(), away="", blank="", how="-y") -> Ran:
@@ -133,8 +134,9 @@ def test_the_plan_shows_the_snapshot_and_what_it_overwrites(tmp_path):
     [
         (json.dumps([offer(problem="no backup")]), "photos/lost,photos/killed --data start=empty"),
         (FAILS, "could not choose a snapshot for photos/data"),
+        (json.dumps([offer(free=104_000_000)]), "after the others, its disk lacks"),
     ],
-    ids=["no backup", "no answer"],
+    ids=["no backup", "no answer", "no room for two"],
 )
 def test_without_a_snapshot_no_pod_stops(tmp_path, answer, said):
     ran = restore(tmp_path, "namespace=photos", says={PLAN: answer})
@@ -162,6 +164,12 @@ def test_a_reset_backs_up_after_the_drain(tmp_path):
         "pods of w1 move away", "back up the volumes", "node w1", "end all pods",
         "back up the last writes", "wipe the machine",
     ]  # fmt: skip
+
+
+def test_volumes_do_not_leave_together_with_their_backup(tmp_path):
+    ran = run(tmp_path, "reset", "machine=w2", says={LIST: "media"})
+    assert (ran.code, ran.steps) == (1, [])
+    assert "media/media would leave together with their backup" in ran.err
 
 
 def test_one_failed_backup_keeps_the_whole_cluster(tmp_path):

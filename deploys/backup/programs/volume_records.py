@@ -16,7 +16,14 @@ from . import volume_files as files
 from .settings import Settings
 
 PRIVATE = ".homelab"  # beside the volumes: on their file system, and lost only with them
-FOLDER = re.compile(r"[a-z0-9][a-z0-9.-]*_([a-z0-9-]+)_([a-z0-9.-]+)")  # local-path's default
+FOLDER = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*")
+
+
+def saved_as(folder: str) -> str:
+    """NAMESPACE/CLAIM of a folder's snapshots. local-path names it VOLUME_NAMESPACE_CLAIM; a folder
+    that somebody has made, "media", is media/media."""
+    parts = [part for part in folder.lower().split("_") if part][-2:] or ["-"]
+    return f"{parts[0].replace('.', '-')}/{parts[-1]}"
 
 
 @dataclass
@@ -32,9 +39,9 @@ class Record:
 class Volume:
     def __init__(self, settings: Settings, name: str) -> None:
         self.name, self.path = name, settings.volumes.resolve() / name
-        if not (parts := FOLDER.fullmatch(name)):
-            raise Failure(f"{name!r} in {settings.volumes} is not named VOLUME_NAMESPACE_CLAIM")
-        self.claim = f"{parts[1]}/{parts[2]}"
+        if not FOLDER.fullmatch(name):
+            raise Failure(f"{name!r} is no name of a volume: move it out of {settings.volumes}")
+        self.claim = saved_as(name)
         self.private = self.path.parent / PRIVATE / name
 
     @property
@@ -77,7 +84,8 @@ def names(settings: Settings) -> list[str]:
     """All that should be volumes, also those of which only replaced data is left."""
     there = [path for path in settings.volumes.glob("[!.]*") if path.name != "lost+found"]
     return sorted(
-        {path.name for path in (*there, *settings.volumes.glob(f"{PRIVATE}/*/swap-*/*_*"))}
+        {path.name for path in (*there, *settings.volumes.glob(f"{PRIVATE}/*/swap-*/*"))}
+        - {"carried"}
     )
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import argparse
 import json
 import sys
-from datetime import datetime
+from datetime import UTC, datetime
 
 from . import Failure, volume_backup, volume_repository, volume_restore
 from . import volume_files as files
@@ -28,6 +28,7 @@ def parser() -> argparse.ArgumentParser:
     backup = add("backup", help="one snapshot of each volume; the default")
     backup.add_argument("folders", nargs="*")
     backup.add_argument("--allow-anew", action="store_true", help="a new folder is no failure")
+    backup.add_argument("--verify", action="store_true", help="read each snapshot back")
     accept = add("accept", help="go on with data that began anew")
     accept.add_argument("claims", nargs="+", metavar="NAMESPACE/CLAIM")
     restore = add("restore", help="put back the newest snapshot before a time")
@@ -51,7 +52,7 @@ def main(settings: Settings, argv: list[str]) -> int:
     args = parser().parse_args(argv or ["backup"])
     match args.command:
         case "backup":
-            back_up(settings, args.folders, args.allow_anew)
+            back_up(settings, args.folders, args.allow_anew, args.verify)
         case "accept":
             accept(settings, args.claims)
         case "restore":
@@ -87,7 +88,7 @@ def present(settings: Settings) -> list[Volume]:
     return [volume for volume in found if volume.present]
 
 
-def back_up(settings: Settings, folders: list[str], allow_anew: bool) -> None:
+def back_up(settings: Settings, folders: list[str], allow_anew: bool, verify: bool) -> None:
     """The failure of one volume does not cost the others their backup."""
     restic, failed, undecided = Restic(settings.volumes_repository), list[str](), list[str]()
     with locked(settings):
@@ -97,6 +98,8 @@ def back_up(settings: Settings, folders: list[str], allow_anew: bool) -> None:
                 volume, anew = Volume(settings, name), False
                 if volume.present:
                     anew = volume_backup.back_up(settings, restic, volume).anew
+                    if verify:  # it may share a damaged pack with older snapshots
+                        volume_repository.read_back(restic, _newest(settings, restic, volume))
                 elif volume.path.is_file():
                     print(f"{volume.claim} awaits its restore")
                 elif folders or volume.path.is_symlink():
@@ -112,6 +115,12 @@ def back_up(settings: Settings, folders: list[str], allow_anew: bool) -> None:
     if left := " ".join(failed + undecided):
         code = 1 if failed else NO_RETRY
         raise Failure(f"no complete backup on {settings.machine} of: {left}", code)
+
+
+def _newest(settings: Settings, restic: Restic, volume: Volume) -> str:
+    here, now = (settings.machine, volume.name), datetime.now(UTC)
+    own = [c for c in copies(restic.snapshots()) if (c.snapshot.host, c.folder) == here]
+    return max(own, key=lambda copy: (copy.time <= now, copy.time)).snapshot.id
 
 
 def _two_ways(settings: Settings, volume: Volume) -> str:
@@ -136,20 +145,19 @@ def accept(settings: Settings, claims: list[str]) -> None:
 
 
 def plan(settings: Settings, wishes: list[Wish]) -> list[dict[str, object]]:
-    restic, rows, grown = Restic(settings.volumes_repository), [], 0
+    restic, rows = Restic(settings.volumes_repository), []
     found = copies(restic.snapshots())
     for wish in wishes:
         volume = Volume(settings, wish.folder)
         size = files.survey(volume.path).bytes if volume.present else None
-        grown -= sum(files.survey(left).bytes for left in volume_restore.leftovers(volume))
-        free = volume_restore.free_bytes(volume) - grown
+        waste = sum(files.survey(left).bytes for left in volume_restore.leftovers(volume))
+        free = volume_restore.free_bytes(volume) + waste
         row: dict[str, object] = {"folder": wish.folder, "claim": wish.claim, "snapshot": None}
         row |= {"present_bytes": size, "free_bytes": free, "problem": ""}
         try:
             copy = volume_restore.find(restic, found, volume, wish)
             row["snapshot"] = copy.to_json()
             volume_restore.require_room(volume, copy.bytes or 0, free)
-            grown += (copy.bytes or 0) - (size or 0)
         except volume_restore.Refused as refusal:
             row["problem"] = str(refusal)
         rows.append(row)

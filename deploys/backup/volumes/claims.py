@@ -36,11 +36,6 @@ class Volume:
         return f"{self.namespace}/{self.name}"
 
 
-def saved_as(folder: str) -> str:
-    """NAMESPACE/CLAIM of a folder's snapshots: the claim for which the folder was made."""
-    return "/".join(folder.split("_")[1:])
-
-
 def find_volumes(site: Site, items: Sequence[Mapping[str, Any]]) -> list[Volume]:
     """The volumes on the machines' disks, from the claims and volumes of the API.
 

@@ -9,11 +9,12 @@ from pyinfra.api.exceptions import DeployError
 
 from deploys.backup.documents import VOLUMES_FOLDER, command
 from deploys.backup.programs.restic import Snapshot
+from deploys.backup.programs.volume_records import saved_as
 from deploys.backup.programs.volume_snapshots import CONSISTENT, copies
 from deploys.backup.volumes import reading
-from deploys.backup.volumes.claims import saved_as
 from deploys.run import Run
 from homelab.documents.volumes import VOLUMES
+from homelab.site import derived
 from homelab.site.model import Machine
 from operations import restore
 from operations import volumes as steps
@@ -31,11 +32,18 @@ def check_volumes(
     for machine in leaving:
         name = machine.name
         claims = [*map(saved_as, reading.folders(name))] if name in reachable else []
+        for folder in reading.left_out(name) if name in reachable else ():
+            logger.warning(f"{name}: the backup LEAVES OUT {folder}")
+        if _keeps_backups(run, machine):
+            logger.warning(f"{name}: THE BACKUPS ARE ON THIS MACHINE; do not erase its disk")
+            if claims and not allowed and len(leaving) == 1:
+                raise DeployError(
+                    f"{name}: {', '.join(claims)} would leave together with their backup. Move the "
+                    f"repository to another machine, or add: --data without_backup={name}"
+                )
         if claims and not allowed and reading.has(name, VOLUMES_FOLDER):
             to_save.add(name)
             logger.info(f"{name}: backs up its volumes first: {', '.join(claims)}")
-            for folder in reading.left_out(name):
-                logger.warning(f"{name}: NOT backed up, because of its CACHEDIR.TAG: {folder!r}")
         elif claims:
             logger.warning(f"{name}: stay in {VOLUMES}, with no new backup: {', '.join(claims)}")
             unsaved += claims if run.phase(machine) != "none" else []  # or it has left already
@@ -55,6 +63,13 @@ def check_volumes(
     return frozenset(to_save)
 
 
+def _keeps_backups(run: Run, machine: Machine) -> bool:
+    backup = run.site.backup
+    addresses = (backup.repository, derived.volumes_address(backup)) if backup else ()
+    servers = filter(None, map(derived.sftp_server, addresses))
+    return any(server["host"] in (machine.name, machine.address) for server in servers)
+
+
 def _target(run: Run) -> str:
     return run.site.name if host.data.get("cluster") else str(host.data.get("machine"))
 
@@ -68,7 +83,7 @@ def _any_plane(run: Run, dead: str, reachable: Collection[str]) -> Machine:
 def _list_dead(run: Run, dead: str, anchor: Machine) -> list[str]:
     """List the newest backup of each volume of a dead machine; return those that have none."""
     volumes = [one for one in reading.volumes(run.site, anchor.name) if one.home == dead]
-    snapshots = []
+    snapshots: list[dict[str, object]] = []
     if volumes and reading.has(anchor.name, VOLUMES_FOLDER):
         # plain restic: no deploy can bring newer programs while a machine is dead
         words = f"{command('restic_volumes')} --no-lock snapshots --json"
@@ -99,7 +114,10 @@ def back_up_last_writes(run: Run) -> None:
     """A drain leaves the pods of DaemonSets, and a cluster that is deleted has no drain."""
     restore.wipe_cluster(name="Leave: end all pods")
     steps.back_up(
-        name="Leave: back up the last writes", advice=_advice(run), _timeout=reading.LIMIT_S
+        name="Leave: back up the last writes",
+        advice=_advice(run),
+        verify=True,
+        _timeout=reading.LIMIT_S,
     )
 
 

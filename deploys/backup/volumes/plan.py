@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shlex
 import sys
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
@@ -14,9 +15,11 @@ from pyinfra import host, logger
 from pyinfra.api.exceptions import DeployError
 
 from deploys.backup.documents import PACKAGE, VOLUMES_FOLDER, command
+from deploys.backup.programs.volume_records import saved_as
+from deploys.backup.programs.volume_restore import SPARE
 from deploys.backup.volumes import reading
 from deploys.backup.volumes.choice import KEYS, Choice, Database, Request, choose, has_data
-from deploys.backup.volumes.claims import Volume, saved_as
+from deploys.backup.volumes.claims import Volume
 from deploys.backup.volumes.missing import refuse_dropped
 from deploys.run import Run, this_run
 
@@ -92,6 +95,13 @@ def _choose_snapshots(
     request: Request, choice: Choice, missing: Sequence[Volume]
 ) -> dict[str, Offer]:
     offers = {volume.folder: _offer(request, choice, volume) for volume in choice.volumes}
+    grown = Counter[str]()
+    for volume in (one for one in choice.volumes if not offers[one.folder]["problem"]):
+        offer = offers[volume.folder]
+        needed = grown[volume.machine] + offer["snapshot"]["bytes"]
+        if (lack := needed + SPARE - offer["free_bytes"]) > 0:
+            offers[volume.folder] = {"problem": f"after the others, its disk lacks {_size(lack)}"}
+        grown[volume.machine] = needed - (offer["present_bytes"] or 0)
     without = [volume for volume in choice.volumes if offers[volume.folder]["problem"]]
     if not without:
         return offers

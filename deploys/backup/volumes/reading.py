@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 import shlex
 from collections.abc import Sequence
 from datetime import UTC, datetime
@@ -14,7 +13,7 @@ from pyinfra.api import StringCommand
 from pyinfra.api.exceptions import DeployError
 
 from deploys.backup.volumes.choice import Database, label
-from deploys.backup.volumes.claims import FOLDER, Volume, find_volumes
+from deploys.backup.volumes.claims import Volume, find_volumes
 from deploys.run import ANSWER_S
 from homelab.documents.volumes import VOLUMES
 from homelab.site.model import Site
@@ -64,12 +63,13 @@ def folders(machine: str) -> list[str]:
     """The volumes' folders on the machine's disk."""
     find = f"[ ! -e {VOLUMES} ] || find {VOLUMES}/ -mindepth 1 -maxdepth 1 -xtype d -printf '%f\\n'"
     names = ask(machine, f"list {VOLUMES}", find).splitlines()
-    return sorted(name for name in names if re.fullmatch(FOLDER, name))
+    return sorted(name for name in names if not name.startswith((".", "lost+found")))
 
 
 def left_out(machine: str) -> list[str]:
-    """The folders in the machine's volumes that no backup has. Pods have chosen their names."""
-    find = f"find {VOLUMES}/pvc-* -ignore_readdir_race -name CACHEDIR.TAG -printf '%h\\n' | cat -v"
+    """The folders that the backup leaves out. Pods have chosen their names."""
+    deleted = f"-path '{VOLUMES}/.deleted/*' -prune -print"
+    find = f"find {VOLUMES}/ {deleted} -o -name CACHEDIR.TAG -printf '%h\\n' | cat -v"
     return ask(machine, f"search {VOLUMES}", find, LIMIT_S).splitlines()
 
 

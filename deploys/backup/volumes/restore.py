@@ -9,9 +9,10 @@ from pyinfra import host
 from pyinfra.api.exceptions import DeployError
 
 from deploys.backup.documents import command
+from deploys.backup.programs.volume_records import saved_as
 from deploys.backup.volumes import reading
 from deploys.backup.volumes.choice import Repair
-from deploys.backup.volumes.claims import Volume, persistent_volume, saved_as
+from deploys.backup.volumes.claims import Volume, persistent_volume
 from deploys.backup.volumes.plan import Plan
 from deploys.run import Run
 from homelab.site.model import Machine
@@ -28,6 +29,17 @@ def stop_pods(plan: Plan) -> None:
 def fill_volumes(plan: Plan, machine: Machine) -> None:
     """Give this machine's volumes the snapshots that the plan has shown."""
     here = [volume for volume in plan.choice.volumes if volume.machine == machine.name]
+    replicas = {
+        volume.folder: saved_as(volume.folder)
+        for repair in plan.choice.repairs
+        if repair.restored and repair.database.namespace in plan.stopped
+        for volume in repair.database.volumes
+        if volume.home == machine.name and volume not in here
+    }
+    if replicas:  # they have the only newest data if the primary's is damaged
+        steps.save_replaced(
+            name="Volumes: save the replicas", folders=replicas, _timeout=reading.LIMIT_S
+        )
     if here and plan.request.start:
         steps.start_empty(
             name="Volumes: start empty",
