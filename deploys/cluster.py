@@ -178,6 +178,7 @@ def main() -> None:
         stage.note_stage(name="Stage: platform")
         if machine == run.anchor:
             platform.install_platform(run)
+    missing.finish(run, machine)  # a backup that fails must not hide what it says
     if site.backup:
         stage.note_stage(name="Stage: first backups")
         backup.first_backups(run, machine)
@@ -185,7 +186,6 @@ def main() -> None:
         restore.finish()
     if machine == run.anchor:
         health.print_summary(run)
-    missing.finish(run, machine)
 
 
 if pyinfra.is_cli:

@@ -229,7 +229,7 @@ def _start_run(strict: bool, restores: bool) -> Run:
         _refuse(_artefact_faults(site))
     lock_all(hosts)
     surveys = ask_all(hosts, lambda h: _read_survey(h, site, strict))
-    site = keep_ipam(site, surveys)
+    site = site if restores else keep_ipam(site, surveys)  # a restore keeps the backup's
     found = [p for p in problems(site, surveys) if not (restores and p.condition in OF_THE_CLUSTER)]
     for warning in (problem for problem in found if not problem.fatal):
         logger.warning(f"preflight: {warning}")

@@ -18,6 +18,7 @@ from deploys.backup.programs.settings import Settings
 from deploys.run import Run, once
 from homelab.artefacts import images
 from homelab.documents.fixed_settings import fixed_settings
+from homelab.preflight.ipam import with_ipam_of
 from homelab.site import derived
 from homelab.site.model import Site
 
@@ -58,6 +59,7 @@ def start_over(run: Run) -> None:
         )
     if authorities and site.kubernetes.encrypt_secrets:
         run.encryption_key = layers.new_encryption_key()
+    run.site = with_ipam_of(site, [found.made_with])
     run.snapshot, run.authorities = chosen, authorities
 
 

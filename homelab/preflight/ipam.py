@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from homelab.documents.text import merge_tables
 from homelab.preflight.survey import Survey
@@ -19,6 +19,11 @@ def keep_ipam(site: Site, surveys: Mapping[str, Survey]) -> Site:
     that were made before had the mode ``kubernetes``.
     """
     members = (s.made_with for s in surveys.values() if s.membership(site.name) == "ours")
+    return with_ipam_of(site, members)
+
+
+def with_ipam_of(site: Site, members: Iterable[Mapping[str, str]]) -> Site:
+    """The same, from the fixed settings of machines or of a backup."""
     if not any(m.get("kubernetes.cni") == "cilium" and "cilium.ipam" not in m for m in members):
         return site
     values = merge_tables(site.kubernetes.cilium_values, KUBERNETES)

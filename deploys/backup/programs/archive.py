@@ -18,7 +18,7 @@ ETCD, KEY, CA, MADE_WITH = "etcd.db", "encryption.yaml", "pki/ca.crt", "made-wit
 VERSION, ETCD_VERSION, ENCRYPTS = "kubernetes.version", "etcd", "kubernetes.encrypt_secrets"
 # Lines of kubeadm's configuration: homelab/documents/fixed_settings.py
 FIXED = re.compile(
-    r"^[# ]*(controlPlaneEndpoint|podSubnet|serviceSubnet|dnsDomain|api\.vip|kubernetes\.\w+)"
+    r"^[# ]*(controlPlaneEndpoint|podSubnet|serviceSubnet|dnsDomain|(?:api|kubernetes|cilium)\.\w+)"
     r": *['\"]?([\w.:/,-]+)",
     re.MULTILINE | re.ASCII,
 )
@@ -115,6 +115,9 @@ def _of_objects(objects: Mapping[str, memoryview]) -> dict[str, str]:
         found[VERSION] = version[1]
         cilium = "daemonsets/kube-system/cilium" in objects
         found["kubernetes.cni"] = "cilium" if cilium else "bridge"
+        config = bytes(objects.get("configmaps/kube-system/cilium-config", b""))
+        if cilium and b"\x04ipam\x12\x0akubernetes" not in config:  # an entry of protobuf's map
+            found["cilium.ipam"] = "cluster-pool"
         found["kubernetes.kube_proxy"] = str("daemonsets/kube-system/kube-proxy" in objects)
     return found
 

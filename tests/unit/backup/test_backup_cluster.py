@@ -12,6 +12,7 @@ from deploys.backup import choice
 from deploys.backup.programs import archive, backup, drill, restore
 from homelab.documents.kubeadm_config import RunSecrets, cluster_documents
 from homelab.documents.traits import Traits
+from homelab.preflight.ipam import with_ipam_of
 from tests.unit.backup.control_plane import Plane, etcd_snapshot
 from tests.unit.backup.repositories import released
 from tests.unit.documents.document_sites import lab
@@ -117,7 +118,6 @@ def test_a_backup_has_the_version_that_runs_and_all_fixed_settings(plane):
     plane.run(backup)
     own = {archive.VERSION: "1.2.3", "etcd": "3.1.2", archive.ENCRYPTS: "False"}
     wanted = choice.declared(site) | own
-    wanted.pop("cilium.ipam", None)  # a restore may change it: all pods get new addresses
     assert plane.show()["archive"]["made_with"] == wanted
 
 
@@ -136,6 +136,18 @@ def test_a_repository_of_the_release_is_restored(plane, tmp_path):
     plane.settings = replace(plane.settings, **released(tmp_path))
     assert plane.show()["archive"]["objects"] == 1
     assert plane.run(restore, "read", "latest", json.dumps({archive.ENCRYPTS: "True"})) == (0, "")
+
+
+@pytest.mark.parametrize("mode", ["kubernetes", "cluster-pool"])
+def test_a_restore_keeps_the_ipam_mode_of_the_backup(plane, mode):
+    plane.write({
+        "configmaps/kube-system/kubeadm-config": "kubernetesVersion: v1.35.2",
+        "configmaps/kube-system/cilium-config": f"\n\x04ipam\x12{len(mode):c}{mode}",
+        "daemonsets/kube-system/cilium": "",
+    })  # fmt: skip
+    made_with = plane.show(plane.back_up_as_released())["archive"]["made_with"]
+    values = with_ipam_of(lab(), [made_with]).kubernetes.cilium_values
+    assert values.get("ipam", {"mode": "cluster-pool"})["mode"] == mode
 
 
 def test_a_version_fits_if_an_upgrade_leads_to_it():
