@@ -22,11 +22,19 @@ ANSWER_S = 60  # for a question that reads one small file
 # restic has an exit code for a missing repository only since 0.17. These are its backends' words;
 # S3 also says of a revoked access key that it "does not exist".
 MISSING = re.compile(
-    r"repository does not exist: unable|unable to open config file: .*("
+    r"repository does not exist(: unable| at )|unable to open config file: .*("
     r"(file|specified (key|bucket|blob|container)|<config/?>) does not exist|object doesn't exist"
     r"|no such file|object not found|: 404\b)",
     re.IGNORECASE,
 )
+# restic says this and still ends with 0: its cmd/restic/find.go, cmd_forget.go and cmd_tag.go
+SKIPPED = re.compile(
+    r'^(could not load snapshot|Ignoring "|unable to (remove snapshot|modify the tags))', re.M
+)
+
+
+class Skipped(Failure):
+    """restic has left a snapshot out."""
 
 
 class TooSlow(Failure):
@@ -88,7 +96,12 @@ class Restic:
 
     def snapshots(self, host: str | None = None, seconds: float | None = None) -> list[Snapshot]:
         """All snapshots, or those of ``host``; the oldest one first."""
-        items = json.loads(self.run("--no-lock", "snapshots", "--json", seconds=seconds)) or ()
+        words = ("--no-lock", "snapshots", "--json")
+        try:
+            said = self.run(*words, seconds=seconds)
+        except Skipped:  # another machine may just have deleted it
+            said = self.run(*words, seconds=seconds)
+        items = json.loads(said) or ()
         found = sorted(map(Snapshot.parse, items), key=lambda snapshot: snapshot.time)
         return [snapshot for snapshot in found if host in (None, snapshot.host)]
 
@@ -184,6 +197,11 @@ class Restic:
         if process.returncode:
             kind = WrongPassword if "wrong password or no key found" in err else Failure
             raise kind(f"{what} failed with {process.returncode}: {err.strip()[-2000:]}")
+        if verb in ("snapshots", "stats", "forget", "tag") and SKIPPED.search(err):
+            raise Skipped(
+                f"{what} left a snapshot out: {err.strip()[-2000:]}\nIf it stays unreadable, move "
+                "its file out of the folder snapshots on the server, and run the same command again"
+            )
         return out
 
 

@@ -56,3 +56,18 @@ def test_the_installed_commands_have_the_settings(tmp_path):
     assert b"chunker" in subprocess.check_output([folder / "restic-volumes", "cat", "config"])
     done = subprocess.run([folder / "restic", "snapshots"], capture_output=True, text=True)
     assert (done.returncode, done.stderr.count("\n")) == (1, 1)
+
+
+def test_a_snapshot_that_cannot_be_read_is_not_taken_for_none(tmp_path):
+    settings = machine(tmp_path)
+    restic = Restic(settings.volumes_repository)
+    (settings.volumes / "file").write_text("data")
+    made = restic.backup("file", cwd=settings.volumes, host="w1")
+    (file,) = (tmp_path / "nas/volumes/snapshots").iterdir()
+    file.chmod(0o600)
+    file.write_bytes(file.read_bytes()[::-1])
+    for ask in (restic.snapshots, lambda: restic.size(made)):
+        with pytest.raises(Failure, match=f"(?s)left a snapshot out.*{made}"):
+            ask()
+    file.unlink()
+    assert restic.snapshots() == []
