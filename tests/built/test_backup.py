@@ -9,7 +9,6 @@ import base64
 import json
 import random
 import shutil
-import time
 from dataclasses import replace
 from pathlib import Path
 
@@ -125,7 +124,8 @@ def plane(sandbox: Sandbox) -> Machine:
 
 def back_up(machine: Machine, *options: str) -> str:
     """Runs the backup as its timer does."""
-    timer = f"TRIGGER_TIMER_MONOTONIC_USEC={time.monotonic_ns() // 1000}"
+    machine.write(f"{settings().timer_stamps}/stamp-a.timer", "")
+    timer = "TRIGGER_UNIT=a.timer"
     said = machine.sh(f": >/run/asked; {timer} {PROGRAMS['backup']} {' '.join(options)}")
     turn = "gave up the turn\n" if "delete lease" in machine.read("/run/asked") else ""
     return f"{said.code} {turn}{said.out}{said.err}"

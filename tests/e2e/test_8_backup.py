@@ -57,7 +57,9 @@ def test_the_deploy_makes_the_first_backup_and_no_worker_can_open_it(rig):
 
 def by_timer(rig, machine):
     """Lets a timer start the backup at once, and returns what the backup says."""
-    timer = r"[Timer]\nOnActiveSec=0\nAccuracySec=1ms\nUnit=homelab-backup.service\n"
+    timer = (
+        r"[Timer]\nOnActiveSec=0\nAccuracySec=1ms\nPersistent=true\nUnit=homelab-backup.service\n"
+    )
     file = "/run/systemd/system/at-once.timer"
     return rig.root(
         machine,

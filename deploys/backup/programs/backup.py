@@ -53,7 +53,7 @@ def pin(settings: Settings, restic: Restic, why: str, quorum: bool) -> str:
 
 def _back_up(settings: Settings, restic: Restic, quorum: bool) -> None:
     with ExitStack() as on_failure:
-        if quorum and lease.started_by_timer():
+        if quorum and lease.started_by_timer(settings):
             if (holder := lease.take(settings)) != settings.machine:
                 print(f"{holder} makes the backup this time")
                 return

@@ -15,10 +15,18 @@ SECONDS = 5 * 3600  # until shortly before the next round
 OPTIONS = ("--request-timeout=20s", "--namespace=kube-system")
 
 
-def started_by_timer() -> bool:
-    """systemd.exec(5) does not promise this variable. Without it there is one backup more."""
-    fired = os.environ.get("TRIGGER_TIMER_MONOTONIC_USEC")
-    return fired is not None and time.monotonic() - int(fired) / 1e6 < 20
+def started_by_timer(settings: Settings) -> bool:
+    """Whether this is the first start after the timer has just fired. In doubt, it is not.
+
+    systemd gives TRIGGER_UNIT to later starts by hand too. A persistent timer touches its stamp.
+    """
+    stamp = settings.timer_stamps / f"stamp-{os.environ.get('TRIGGER_UNIT')}"
+    if not stamp.exists():
+        return False
+    fired, seen = stamp.stat().st_mtime, settings.run / f"{NAME}.fired"
+    first = not seen.exists() or seen.read_text() != str(fired)
+    seen.write_text(str(fired))
+    return first and abs(time.time() - fired) < 20
 
 
 def take(settings: Settings) -> str:

@@ -40,6 +40,7 @@ class Settings:
     kubeadm: Path = Path("/etc/kubernetes/homelab/kubeadm.yaml")
     manifests: Path = Path("/etc/kubernetes/manifests")
     etcd: Path = Path("/var/lib/etcd")
+    timer_stamps: Path = Path("/var/lib/systemd/timers")
     static_pods: str = ""  # the shell of homelab/static_pods.sh
     etcdctl: tuple[str, ...] = ("etcdctl",)
     kubectl: tuple[str, ...] = ("kubectl",)

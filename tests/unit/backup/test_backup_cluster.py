@@ -2,7 +2,6 @@
 
 import json
 import os
-import time
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
@@ -92,8 +91,10 @@ def test_only_a_timer_leaves_the_backup_to_the_holder_of_the_lease(
     lease = json.dumps({"spec": {"holderIdentity": "cp2", "renewTime": renewed}})
     plane.settings = replace(plane.settings, kubectl=("sh", "-c", 'echo "$0"', lease))
     assert "backed up" in plane.run(backup)[1]
-    monkeypatch.setenv("TRIGGER_TIMER_MONOTONIC_USEC", str(time.monotonic_ns() // 1000))
+    monkeypatch.setenv("TRIGGER_UNIT", "a.timer")
+    (plane.settings.timer_stamps / "stamp-a.timer").touch()
     assert plane.run(backup)[1].startswith("cp2 makes" if waits else "backed up")
+    assert "backed up" in plane.run(backup)[1]  # by hand, and systemd has kept the variable
 
 
 def test_one_changed_byte_fails_drill_and_restore(plane):
