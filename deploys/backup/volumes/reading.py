@@ -12,6 +12,7 @@ from pyinfra import host, inventory
 from pyinfra.api import StringCommand
 from pyinfra.api.exceptions import DeployError
 
+from deploys.backup.programs.volume_records import PRIVATE
 from deploys.backup.volumes.choice import Database, label
 from deploys.backup.volumes.claims import Volume, find_volumes
 from deploys.run import ANSWER_S
@@ -68,8 +69,8 @@ def folders(machine: str) -> list[str]:
 
 def left_out(machine: str) -> list[str]:
     """The folders that the backup leaves out. Pods have chosen their names."""
-    deleted = f"-path '{VOLUMES}/.deleted/*' -prune -print"
-    find = f"find {VOLUMES}/ {deleted} -o -name CACHEDIR.TAG -printf '%h\\n' | cat -v"
+    hidden = f"-path {VOLUMES}/{PRIVATE} -prune -o -path '{VOLUMES}/.deleted/*' -prune -print"
+    find = f"find {VOLUMES}/ {hidden} -o -name CACHEDIR.TAG -printf '%h\\n' | cat -v"
     return ask(machine, f"search {VOLUMES}", find, LIMIT_S).splitlines()
 
 
