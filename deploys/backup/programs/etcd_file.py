@@ -28,7 +28,8 @@ def objects(file: Path) -> dict[str, memoryview]:
             raise ValueError("wrong checksum")
         for revision, change in _changes(data):
             fields = _fields(change)  # mvccpb.KeyValue
-            key = bytes(fields[1]).decode(errors="replace")
+            # etcdutl snapshot restore --bump-revision leaves an empty entry
+            key = bytes(fields.get(1, b"")).decode(errors="replace")
             name = key.removeprefix("/registry/")
             if len(revision) > REVISION:
                 found.pop(name, None)
