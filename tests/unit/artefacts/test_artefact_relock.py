@@ -17,7 +17,7 @@ from homelab.site import load_site
 from tests.unit.artefacts.mirror import Mirror, serving
 from tests.unit.artefacts.upstream import CHARTS, ETCD, RUNS, Upstream, sha256
 
-KUBEADM = "dl.k8s.io/release/v1.36.4/bin/linux/amd64/kubeadm"
+KUBEADM = "dl.k8s.io/release/v1.36.8/bin/linux/amd64/kubeadm"
 GITHUB = "api.github.com/repos/etcd-io/etcd/releases"
 CHART = "helm.cilium.io/cilium-1.20.5.tgz"
 ASKED = (f"{KUBEADM}.sha256", f"{GITHUB}?per_page=100", CHARTS, CHART, ETCD)
@@ -73,7 +73,7 @@ def rack(tmp_path: Path, upstream: Upstream, capsys: pytest.CaptureFixture[str])
 
 def test_the_first_run_locks_everything_that_a_site_needs(rack: Rack) -> None:
     assert rack.run() == 0
-    assert rack.out[:3] == ["Kubernetes 1.36.4", "cilium 1.20.5", "cni-plugins 1.9.1"]
+    assert rack.out[:3] == ["Kubernetes 1.36.8", "cilium 1.20.5", "cni-plugins 1.9.1"]
     assert not [line for line in rack.out if "checksum" in line]
     shipped = json.loads((REPO / "inventories/homelab.lock").read_text())
     assert rack.written["format"] == 1
@@ -96,7 +96,7 @@ def test_the_first_run_locks_everything_that_a_site_needs(rack: Rack) -> None:
         "registry.k8s.io/etcd": "3.6.11-0",
         "registry.k8s.io/pause": "3.10.2",
     }
-    assert load_site(rack.inventory).lock.kubernetes == "1.36.4"
+    assert load_site(rack.inventory).lock.kubernetes == "1.36.8"
 
 
 def test_a_second_run_changes_nothing(rack: Rack) -> None:
@@ -133,9 +133,9 @@ def test_a_new_kubernetes_version_updates_the_dependent_versions(
     rack.run()
     upstream.kubernetes("1.37.0")
     upstream.crio("1.38.0")
-    rack.declare('version="1.36.4"', 'version="1.37.0"')
+    rack.declare('version="1.36.8"', 'version="1.37.0"')
     assert rack.run() == 0
-    assert rack.out == ["Kubernetes 1.36.4 -> 1.37.0"]
+    assert rack.out == ["Kubernetes 1.36.8 -> 1.37.0"]
     upstream.crio("1.37.0")
     assert rack.run() == 0
     assert rack.out == ["cri-o 1.36.3 -> 1.37.0"]
@@ -209,7 +209,7 @@ def test_a_changed_release_is_refused(rack: Rack, upstream: Upstream) -> None:
     after stealing upstream's keys."""
     rack.run()
     upstream.log.unlink()
-    upstream.kubernetes("1.36.4", "#!/bin/sh\necho asked >> {log}\n")
+    upstream.kubernetes("1.36.8", "#!/bin/sh\necho asked >> {log}\n")
     rack.fails(f"upstream changed the SHA-256 of {KUBEADM}", 'write "" for it into the lock file')
     assert not upstream.log.exists()
     whole = rack.written
@@ -220,7 +220,7 @@ def test_a_changed_release_is_refused(rack: Rack, upstream: Upstream) -> None:
 
 def test_an_unreleased_version_is_refused(rack: Rack) -> None:
     rack.run()
-    rack.declare('version="1.36.4"', 'version="1.36.99"')
+    rack.declare('version="1.36.8"', 'version="1.36.99"')
     rack.fails("✗ Kubernetes 1.36.99 is not released: no dl.k8s.io/")
 
 
@@ -229,11 +229,11 @@ def test_the_image_tags_stay_if_kubeadm_cannot_run(rack: Rack, upstream: Upstrea
     images = rack.written["images"]
     for version in ("1.36.5", "1.37.0"):
         upstream.kubernetes(version, b"\x7fELF of another machine")
-    rack.declare('version="1.36.4"', 'version="1.36.5"')
+    rack.declare('version="1.36.8"', 'version="1.36.5"')
     assert rack.run() == 0
     assert "this machine can't run kubeadm" in rack.err
     assert rack.written["images"] == images
-    rack.declare('version="1.36.4"', 'version="1.37.0"')
+    rack.declare('version="1.36.8"', 'version="1.37.0"')
     rack.fails("this machine can't run kubeadm", "the lock file has none of Kubernetes 1.37")
 
 
@@ -246,14 +246,14 @@ def test_an_etcd_that_is_too_old(rack: Rack, upstream: Upstream) -> None:
     ("kubeadms", "tags"), [("3.6.8-0", ["3.6.8-0"]), ("v3.6.8", ["3.6.14-0", "v3.6.9"])]
 )
 def test_etcd_tags_with_a_v(rack, upstream, kubeadms, tags):
-    upstream.kubernetes("1.36.4", RUNS.replace("3.6.8-0", kubeadms))
+    upstream.kubernetes("1.36.8", RUNS.replace("3.6.8-0", kubeadms))
     upstream.etcd(*tags, "v3.6.14", "v3.6.15-arm64", "v3.6.16-rc.0", "v3.7.0")
     assert rack.run() == 0
     assert rack.written["images"]["registry.k8s.io/etcd"] == "v3.6.14"
 
 
 def test_a_kubernetes_with_etcd_3_5(rack, upstream):
-    upstream.kubernetes("1.36.4", RUNS.replace("3.6.8-0", "3.5.21-0"))
+    upstream.kubernetes("1.36.8", RUNS.replace("3.6.8-0", "3.5.21-0"))
     upstream.release("etcd-io/etcd", "3.5.33", "etcd-v{}-linux-amd64.tar.gz")
     upstream.etcd("3.5.21-0", "3.5.26-0", "3.6.11-0")
     assert rack.run() == 0
@@ -314,7 +314,7 @@ def test_other_errors_of_the_site_stop_the_command(rack: Rack) -> None:
 @pytest.mark.parametrize(
     ("stable", "said"),
     [("v1.36.10\n", 'write version="1.36.10" there, then: ./nox -s lock -- /'),
-     ("<html>", "It is unknown whether"), ("v1.36.4", ""), ("v1.36.1", "")],
+     ("<html>", "It is unknown whether"), ("v1.36.8", ""), ("v1.36.1", "")],
 )  # fmt: skip
 def test_a_newer_patch_of_kubernetes_is_only_reported(rack, upstream, stable, said):
     upstream.put("dl.k8s.io/release/stable-1.36.txt", stable)
@@ -322,4 +322,4 @@ def test_a_newer_patch_of_kubernetes_is_only_reported(rack, upstream, stable, sa
     assert f"pyinfra {rack.inventory} deploys/cluster.py" in rack.err
     assert (rack.run("--check"), rack.out) == (0, ["nothing changed"])
     assert said in rack.err if said else "Kubernetes" not in rack.err
-    assert rack.written["kubernetes"] == "1.36.4"
+    assert rack.written["kubernetes"] == "1.36.8"

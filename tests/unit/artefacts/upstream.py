@@ -69,7 +69,7 @@ class Upstream:
         self.log = folder / "kubeadm-was-run"
         self.github: dict[str, list[dict[str, object]]] = {}
         self.charts: list[dict[str, object]] = []
-        self.kubernetes("1.36.4")
+        self.kubernetes("1.36.8")
         self.release("containerd/containerd", "2.4.2", "containerd-{}-linux-amd64.tar.gz")
         self.release("opencontainers/runc", "1.5.3", "runc.amd64")
         self.release("etcd-io/etcd", "3.6.14", "etcd-v{}-linux-amd64.tar.gz")

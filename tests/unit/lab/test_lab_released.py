@@ -12,7 +12,7 @@ from deploys.kubernetes.traffic import traffic_manifests
 from homelab.artefacts import bundle, contents, manifest, table
 from homelab.artefacts.__main__ import main
 from homelab.artefacts.errors import ArtefactError
-from homelab.lab import LabError, host, netns, plan, twin
+from homelab.lab import LabError, host, netns, plan
 from homelab.lab.access import Settings
 from homelab.site import Artefacts, load_site
 from operations import helm
@@ -31,11 +31,17 @@ def written(request, tmp_path, monkeypatch):
 
 
 @pytest.fixture
-def site(written):
+def inventory(tmp_path):
+    released = Path(__file__).parents[1] / "site/released/33e5448.py.txt"
+    return str(shutil.copy(released, tmp_path / "homelab.py"))
+
+
+@pytest.fixture
+def site(written, inventory):
     for path in manifest.read(written).entries:
         (written / path).parent.mkdir(parents=True, exist_ok=True)
         (written / path).write_text(path)
-    return load_site(twin.RACK).replace(artefacts=Artefacts(source="bundle", base=str(written)))
+    return load_site(inventory).replace(artefacts=Artefacts(source="bundle", base=str(written)))
 
 
 def test_a_lab_opens(written):
@@ -61,8 +67,8 @@ def test_a_bundle_needs_no_lock_file_and_no_download(written, site):
     assert "registry.k8s.io/e2e-test-images/busybox:1.36.1-1" in traffic_manifests(site)
 
 
-def test_a_bundle_is_verified_and_copied_without_a_lock_file(written, site, tmp_path):
-    inventory, copy = str(shutil.copy(twin.RACK, tmp_path)), tmp_path / "copy"
+def test_a_bundle_is_verified_and_copied_without_a_lock_file(written, site, inventory, tmp_path):
+    copy = tmp_path / "copy"
     assert main([inventory, "--into", str(written), "--verify"]) == 0
     assert main([inventory, "--into", str(copy), "--from", str(written)]) == 0
     assert manifest.read(copy).entries == manifest.read(written).entries

@@ -27,7 +27,7 @@ from tests.unit.artefacts.sites import make_bundle
 from tests.unit.artefacts.upstream import Upstream
 from tests.unit.locks import BUILT
 
-VERSION = "1.36.4"
+VERSION = "1.36.8"
 CILIUM = Kubernetes(version=VERSION)
 BRIDGE = CILIUM.replace(cni="bridge", kube_proxy=True, hubble=False)
 FIRST = f"dl.k8s.io/release/v{VERSION}/bin/linux/amd64/kubeadm.sha256"

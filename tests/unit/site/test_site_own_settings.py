@@ -44,8 +44,8 @@ SAID: list[tuple[str, str, Any, str]] = [
     (API, "--v", "2", "is no flag's name; write {\"v\": \"value\"}"),
     (API, "oidcIssuerUrl", "x", 'is no flag\'s name; write {"oidc-issuer-url": "value"}'),
     (API, "oidc-issuer", "x",
-     'kube-apiserver 1.36.4 has no such setting; did you mean "oidc-issuer-url"?'),
-    (API, "zzz", "x", "kube-apiserver 1.36.4 has no such setting; https://kubernetes.io/docs/reference/"
+     'kube-apiserver 1.36.8 has no such setting; did you mean "oidc-issuer-url"?'),
+    (API, "zzz", "x", "kube-apiserver 1.36.8 has no such setting; https://kubernetes.io/docs/reference/"
      "command-line-tools-reference/kube-apiserver/ has them all"),
     (API, "event-ttl", "1d", 'is not a duration; write it like "1h30m"'),
     (API, "max-requests-inflight", "many", 'is not a whole number; write it like "10"'),
@@ -54,7 +54,7 @@ SAID: list[tuple[str, str, Any, str]] = [
      "70 % of the disk down to 80 %; set both, the low one below the high one, from 0 to 100"),
     (CILIUM, "debug.enabled", True, 'cilium 1.20.5 has no such setting; '
      'write {"debug": {"enabled": …}}'),
-    (KUBELET, "evictionHard.memory.available", "5%", 'kubelet 1.36.4 has no such setting; '
+    (KUBELET, "evictionHard.memory.available", "5%", 'kubelet 1.36.8 has no such setting; '
      'write {"evictionHard": {"memory.available": …}}'),
     (CILIUM, "identityManagementMode", "x",
      'is not one of agent, operator, both; write it like "agent"'),

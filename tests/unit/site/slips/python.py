@@ -89,13 +89,13 @@ TWICE: list[Slip] = [
     ("mtu=9000", "", ""),
 ]
 TYPES: list[Slip] = [
-    ('version="1.36.4"', "version=1.36", 'write the three numbers, in quotes: "1.36.4"'),
-    ('version="1.36.4"', 'version="1.36"', 'write the three numbers, in quotes: "1.36.4"'),
-    ('version="1.36.4"', "version=1.3", 'write the three numbers, in quotes: "1.36.4"'),
-    ('version="1.36.4"', 'version="v1.36"', 'write the three numbers, in quotes: "1.36.4"'),
-    ('version="1.36.4"', "version=136", 'write the three numbers, in quotes: "1.36.4"'),
-    ('version="1.36.4"', 'version="1.364"', 'in quotes: "1.36.4"'),
-    ('version="1.36.4"', 'version="1.19.0"', "is no longer supported"),
+    ('version="1.36.8"', "version=1.36", 'write the three numbers, in quotes: "1.36.8"'),
+    ('version="1.36.8"', 'version="1.36"', 'write the three numbers, in quotes: "1.36.8"'),
+    ('version="1.36.8"', "version=1.3", 'write the three numbers, in quotes: "1.36.8"'),
+    ('version="1.36.8"', 'version="v1.36"', 'write the three numbers, in quotes: "1.36.8"'),
+    ('version="1.36.8"', "version=136", 'write the three numbers, in quotes: "1.36.8"'),
+    ('version="1.36.8"', 'version="1.368"', 'in quotes: "1.36.8"'),
+    ('version="1.36.8"', 'version="1.19.0"', "is no longer supported"),
     ("vrrp_id=51", 'vrrp_id="51"', "write 51"),
     ("vrrp_id=51", 'vrrp_id="0"', "use 1 to 255"),
     ("vrrp_id=51", "vrrp_id=51.0", "write 51"),
@@ -106,7 +106,7 @@ TYPES: list[Slip] = [
         'Nic(speed_mbps="1G", mac="0c:c4:7a:10:00:41"',
         "1000 for 1 GbE",
     ),
-    ('version="1.36.4"', 'version="1.63.4"', 'e.g. "1.36.4"'),
+    ('version="1.36.8"', 'version="1.63.4"', 'e.g. "1.36.8"'),
     ('roles=("worker",)', 'roles=("node",)', "write 'worker'"),
     *(
         (NETWORK, f"{NETWORK}        bonds=(Bond(mode={mode}),),\n", "write '802.3ad'")
@@ -131,7 +131,7 @@ TYPES: list[Slip] = [
     (NICS, "dhcp=True,\n", "write network='foreign'"),
     (NICS, f'{NICS} network="dhcp",\n', "write 'networkd'"),
     (NICS, f"{NICS} dhcp=True,\n", "Machine has no such key; remove it"),
-    ('version="1.36.4"', "version=(1, 36, 4)", 'in quotes: "1.36.4"'),
+    ('version="1.36.8"', "version=(1, 36, 8)", 'in quotes: "1.36.8"'),
     (
         'name="x99-4",',
         'name="x99-4", ssh_key=Path("/none"),',
