@@ -9,6 +9,7 @@ import shutil
 
 import pytest
 
+from deploys.backup.programs import etcd_file
 from deploys.kubernetes import restore
 from homelab.documents import apiserver
 from homelab.documents.kubeadm_config import RunSecrets, cluster_documents
@@ -114,6 +115,8 @@ def test_the_old_keys_are_worth_nothing_afterwards(plane: Machine) -> None:
     start(plane, NEW, restore.place_script("cp1", ADDRESS, "new"))
     read = f"{OWN_KUBECTL} get secret mine -o 'jsonpath={{.data.word}}'"
     assert plane.does(read) == "YmVmb3Jl"  # "before"
+    plane.does(f"{CTL} snapshot save /run/etcd.db")  # the next backup, with the raised revision
+    assert "secrets/default/mine" in etcd_file.objects(plane.path("/run/etcd.db"))
     assert "NotFound" in plane.sh(f"{OWN_KUBECTL} get configmap kube-root-ca.crt").err
     trust = f"{OWN_KUBECTL} -n kube-system get configmap {trusted} -o yaml | grep -c BEGIN"
     assert plane.does(trust) == "2\n"  # the CA of clients, and that of the front proxy
