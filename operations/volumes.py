@@ -99,7 +99,9 @@ def save_replaced(folders: Mapping[str, str]) -> Generator[StringCommand, None, 
     """Save ``folders`` whose pods have ended, so that only their id restores them."""
     for folder, claim in folders.items():
         save = shlex.join((RESTIC, "backup", "--quiet", f"--tag=replaced/{claim}", folder))
-        script = f"[ ! -d {VOLUMES}/{shlex.quote(folder)} ] || {{ cd {VOLUMES} && {save}; }}"
+        read = shlex.join((RESTIC, "--no-lock", "dump", f"--tag=replaced/{claim}", "latest", "/"))
+        both = f"cd {VOLUMES} && {save} && {read} >/dev/null"
+        script = f"[ ! -d {VOLUMES}/{shlex.quote(folder)} ] || {{ {both}; }}"
         yield StringCommand(step_script(or_else(script, f"echo {shlex.quote(STOPPED)}")))
 
 

@@ -216,8 +216,19 @@ def test_a_volume_of_the_release_goes_on_and_is_thinned(blank):
     blank.does()
     for when in ("01 01", "01 02", "02 01", "03 01"):
         released_backup(blank, "--time", f"2020-01-{when}:00:00")
-    blank.does("thin")
+    blank.does("drill")
     assert blank.kinds() == ["consistent"] * 5
+
+
+def test_old_snapshots_stay_while_the_newer_ones_are_damaged(blank):
+    released_backup(blank, "--time", "2020-01-01 01:00:00")
+    blank.write({"file": os.urandom(20_000).hex()})
+    for day in "1234":
+        released_backup(blank, "--time", f"2020-01-0{day} 02:00:00")
+    damage_largest_pack(blank)
+    assert (blank.run("thin"), blank.run("drill")) == (0, 1)
+    blank.does(*RESTORE[:-1], "2020-01-01T01:30")
+    assert content(blank.folder) == OLD
 
 
 def test_a_file_that_holds_the_place_is_skipped_and_replaced(worker):

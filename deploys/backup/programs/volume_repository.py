@@ -7,11 +7,12 @@ import time
 from collections.abc import Callable
 from datetime import UTC, datetime
 from functools import cache
+from operator import attrgetter
 
 from . import Failure
 from .restic import Restic
 from .settings import Settings
-from .volume_snapshots import CONSISTENT, Copy, copies, to_forget
+from .volume_snapshots import CONSISTENT, IN_USE, Copy, copies, to_forget
 
 PARTS = 8  # so many weekly drills read all data once
 WHOLE = 20e9  # up to so many bytes in the volumes, each drill reads all
@@ -19,13 +20,17 @@ PAUSES_S = (0, 5, 15, 40, 60, 180, 300)
 
 
 def thin(settings: Settings) -> None:
+    """Delete old snapshots that were made while pods wrote. The others wait for a drill."""
     restic = Restic(settings.volumes_repository)
     old = to_forget(copies(restic.snapshots()), datetime.now(UTC))
-    when_unlocked(restic, lambda: restic.forget(snapshot.id for snapshot in old))
+    when_unlocked(restic, lambda: restic.forget(one.id for one in old if IN_USE in one.tags))
 
 
 def drill(settings: Settings) -> None:
-    """Check the repository, and read the newest snapshot of one claim: each week another one."""
+    """Check the repository, and read the newest snapshot of one claim: each week another one.
+
+    Then delete the old snapshots of what was read: newer ones may all share a damaged pack.
+    """
     restic, week = Restic(settings.volumes_repository), int(time.time() // (7 * 86400))
     found = copies(restic.snapshots())
     newest = {copy.claim: copy for copy in found if copy.kind == CONSISTENT}
@@ -40,6 +45,9 @@ def drill(settings: Settings) -> None:
     copy = newest[sorted(newest)[week % len(newest)]]
     read_back(restic, copy.snapshot.id)
     print(f"read {part} of the volumes' repository, and {copy.claim} of {copy.snapshot.short_id}")
+    same = attrgetter("snapshot.host", "folder", "series", "kind")
+    old = to_forget((one for one in found if small or same(one) == same(copy)), datetime.now(UTC))
+    when_unlocked(restic, lambda: restic.forget(one.id for one in old))
 
 
 def read_back(restic: Restic, snapshot: str) -> None:

@@ -43,8 +43,8 @@ def parser() -> argparse.ArgumentParser:
     add("folders", help="JSON: this machine's volumes").add_argument("--sizes", action="store_true")
     add("list", help="JSON: all machines' snapshots")
     add("resume", help="let the pods go on that a killed backup has stopped")
-    add("thin", help="delete old snapshots")
-    add("drill", help="check the repository, and read one snapshot")
+    add("thin", help="delete old snapshots that were made while pods wrote")
+    add("drill", help="check the repository, read one snapshot, and delete old ones")
     return top
 
 
