@@ -34,13 +34,16 @@ def main(arguments: Sequence[str]) -> int:
     asked = parser.parse_args(arguments)
     if derived.sftp_server(asked.repository) and not asked.ssh_key:
         parser.error("an sftp: repository needs --ssh-key FILE")
+    if (key := asked.ssh_key) and (key.suffix == ".pub" or not key.expanduser().exists()):
+        parser.error(f"--ssh-key {key}: name the file with the private key of backup.ssh_key")
+    wanted = None if asked.snapshot == "latest" else asked.snapshot
     try:
         text = credentials.read_file(asked.credentials.expanduser())
         if credentials.CLUSTER not in credentials.values(text):
             raise Failure(f"{asked.credentials} is missing, or has no line {credentials.CLUSTER}=…")
         with TemporaryDirectory() as folder:
             restic = _open(asked.repository, text, asked.ssh_key, Path(folder))
-            snapshot = _choose(restic.snapshots(seconds=catalogue.LIST_S), asked.snapshot)
+            snapshot = _choose(restic.snapshots(seconds=catalogue.LIST_S), wanted)
             inventory, files = _read(restic, snapshot, text, Path(folder) / "files")
         inventory, files = _with_free_name(inventory, files)
         placed = [_place(file) for file in files]

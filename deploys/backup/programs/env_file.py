@@ -17,6 +17,8 @@ SPECIAL = {"1": "init", "@": "init", "*": "init", "#": "1", "?": "0", "-": "a"} 
 # Values of which nobody can tell what they mean.
 UNCLEAR = {
     r"""^(['"])(?!.*\1)""": "has a quote that is not closed",
+    r"""^(['"]).*\1$""": "has a quote inside of the same quotes (a ' is written '\\'')",
+    r"\s[A-Z0-9]+_[A-Z0-9_]+=": "seems to set a second variable, which needs its own line",
     "^[\u2018-\u201f]": "has a word processor's quotes",
     r"\s#\S": "has a # that may begin a comment",
     r"^(\$\(.*\)|\$\{.*\}|`.*`)$": "looks like shell, which is never run",

@@ -121,3 +121,11 @@ def test_a_backup_of_the_release_gives_inventory_and_lock_file(recover, tmp_path
     assert recover((tmp_path / "restic.env").read_text(), address) == 0
     assert load_site(INVENTORY).lock.kubernetes == "1.36.4"
     assert INVENTORY.with_suffix(".lock").exists()
+
+
+@pytest.mark.parametrize("name", ["key.pub", "missing"])
+def test_a_file_that_is_no_private_key_is_named(tmp_path, capsys, name):
+    (tmp_path / "key.pub").touch()
+    with pytest.raises(SystemExit):
+        new_controller.main([str(tmp_path), "restic.env", f"--ssh-key={tmp_path / name}"])
+    assert f"{name}: name the file with the private key" in capsys.readouterr().err

@@ -50,7 +50,8 @@ def test_a_password_is_what_the_person_meant(tmp_path, typed, meant):
         *("hunter2", "hunter2==", "RESTIC_PASWORD=hunter2", "restic_password=hunter2"),
         *("# RESTIC_PASSWORD=hunter2", "RESTIC_PASSWORD: hunter2", "RESTIC_PASSWORD_FILE=hunter2"),
         *(f"RESTIC_PASSWORD={text}" for text in ("", "''", "'hunter2", "\u201chunter2\u201d",
-          "hunter2 #1", "$(pass hunter2)", "hunter2\u200b", "hunter2\\")),
+          "hunter2 #1", "$(pass hunter2)", "hunter2\u200b", "hunter2\\", "'hunter2's'",
+          "hunter2 AWS_REGION=eu")),
     ],
 )  # fmt: skip
 def test_no_password_is_invented_beside_a_line_that_is_not_understood(tmp_path, typed):
