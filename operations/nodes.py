@@ -9,7 +9,7 @@ from collections.abc import Generator
 from pyinfra import host, state
 from pyinfra.api import StringCommand, operation
 
-from facts.nodes import Node, Nodes
+from facts.nodes import Node, NodeList, Nodes
 from homelab.documents.kubeadm_config import CONTROL_PLANE
 from homelab.site import derived
 from homelab.site.model import Machine, Site
@@ -42,6 +42,14 @@ def mark_commands(machine: Machine, node: Node) -> list[str]:
     return commands
 
 
+def read_nodes() -> NodeList:
+    """As this control plane lists them. A plan asks once, because each question is a round trip."""
+    if state.is_executing or host.data.get("planned_nodes") is None:
+        host.data.planned_nodes = host.get_fact(Nodes)
+    found: NodeList = host.data.planned_nodes
+    return found
+
+
 @operation()
 def mark_nodes(site: Site) -> Generator[StringCommand, None, None]:
     """Set the declared labels and taints of all nodes, and uncordon those that a killed deploy has
@@ -51,11 +59,11 @@ def mark_nodes(site: Site) -> Generator[StringCommand, None, None]:
 
         nodes.mark_nodes(name="Nodes: labels and taints", site=site)
     """
-    found = host.get_fact(Nodes)
+    found = read_nodes()
     for pause in (2, 5, 10) if state.is_executing else ():  # a VIP that moves closes connections
         if found.nodes is None:
             time.sleep(pause)
-            found = host.get_fact(Nodes)
+            found = read_nodes()
     if found.nodes is None:
         reasons = "; ".join(found.unread.values())
         yield fail_unanswered(f"the API did not list the nodes: {reasons}. Run the deploy again")

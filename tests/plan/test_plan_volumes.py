@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from deploys.kubernetes.volumes import find_volumes
+from facts.nodes import Nodes
 from tests.plan import answers, plans
 from tests.plan.cli import Ran, pyinfra
 from tests.unit.backup.claims import claim, database, instance, volume
@@ -191,7 +192,9 @@ def test_a_reset_without_a_backup_must_be_asked_for(tmp_path, target, away):
 
 
 def test_a_machine_is_not_just_dropped_from_the_inventory(tmp_path):
-    ran = run(tmp_path, "cluster", says={"get nodes -o name": "node/gone"})
+    nodes = answers.nodes(plans.site("lab")).replace('"w2"', '"gone"')
+    says = {Nodes().command(): nodes, "get nodes -o name": "node/gone"}
+    ran = run(tmp_path, "cluster", says=says)
     assert (ran.code, ran.steps) == (1, [])
     assert "still in the cluster, with the volumes photos/lost" in ran.err
 

@@ -19,6 +19,7 @@ from homelab.documents.volumes import VOLUMES
 from homelab.site import derived
 from homelab.site.model import Machine
 from operations import volumes as steps
+from operations.nodes import read_nodes
 
 NAME_MAX = 255
 
@@ -26,6 +27,9 @@ NAME_MAX = 255
 def check(run: Run, machine: Machine) -> None:
     """While planning: see :func:`refuse_dropped`."""
     if machine != run.anchor or run.founding:
+        return
+    nodes, declared = read_nodes().nodes, {one.name for one in derived.nodes(run.site)}
+    if nodes is not None and all(node.name in declared for node in nodes):
         return
     try:
         volumes = reading.volumes(run.site, machine.name)

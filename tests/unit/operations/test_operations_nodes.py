@@ -6,6 +6,7 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
+from pyinfra.api.host import HostData
 
 from facts.nodes import Node, Nodes, Taint
 from homelab.site.model import Machine
@@ -59,12 +60,16 @@ def test_kubeadms_taint_depends_on_the_worker_role() -> None:
     assert asked(plane, node(plane)) == [f"taint node {plane.name} --overwrite {taint}"]
 
 
+def host_with(fact):
+    return SimpleNamespace(get_fact=lambda _: fact, data=HostData(None))
+
+
 def test_unread_nodes_do_not_count_as_nodes_without_labels(
     machine: RoomMachine, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The step fails and prints the reason; the next run sets the labels and taints."""
     silent = Nodes().process(["@@ask nodes", "", "@@answer 1 api:8443: timed out"])
-    monkeypatch.setattr(nodes, "host", SimpleNamespace(get_fact=lambda _: silent))
+    monkeypatch.setattr(nodes, "host", host_with(silent))
     (command,) = nodes.mark_nodes._inner(site=SITE)
     said = machine.sh(command.get_raw_value())
     assert said.code == 1
@@ -76,7 +81,7 @@ def test_only_a_node_that_a_killed_deploy_has_cordoned_gets_pods_again(
 ) -> None:
     for name, ends in (("cordoned-by-deploy", ["w1"]), ("cordoned", [])):
         found = Nodes().process((FOLDER / f"nodes-{name}.txt").read_text().splitlines())
-        monkeypatch.setattr(nodes, "host", SimpleNamespace(get_fact=lambda _, found=found: found))
+        monkeypatch.setattr(nodes, "host", host_with(found))
         commands = [c.get_raw_value() for c in nodes.mark_nodes._inner(site=SITE)]
         uncordons = [
             m.name for m in SITE.machines for c in commands if uncordon_script(m.name) in c
