@@ -8,7 +8,7 @@ from functools import cache
 from pathlib import Path
 
 from deploys.backup.programs.settings import Repository, Settings
-from homelab.documents import apiserver
+from homelab.documents import apiserver, backup, volumes
 from homelab.documents.document import Document, Layer
 from homelab.site import derived
 from homelab.site.model import Machine, Site
@@ -20,8 +20,8 @@ COMMANDS = "/usr/local/lib/homelab"
 PACKAGE = f"{COMMANDS}/homelab_backup"
 SETTINGS = f"{PACKAGE}/settings.json"
 # The credentials of the two repositories.
-CLUSTER_FOLDER = "/etc/kubernetes/homelab/backup"
-VOLUMES_FOLDER = "/etc/kubernetes/homelab/volumes"
+CLUSTER_FOLDER = backup.FOLDER
+VOLUMES_FOLDER = volumes.FOLDER
 
 LAUNCHER = """\
 #!/usr/bin/python3 -IB

@@ -5,12 +5,14 @@ from __future__ import annotations
 from importlib import import_module
 from typing import Any
 
+from homelab.documents.job import NO_RETRY
+
 NAME = "homelab-backup"  # of the service, and of the Lease by which one control plane has its turn
 FOLDER = "/etc/kubernetes/homelab/backup"
 ENVIRONMENT = f"{FOLDER}/restic.env"
 RESTIC = "/usr/local/lib/homelab/restic"  # restic with the site's repository, password and SSH key
 PROGRAMS = {"backup": "/usr/local/lib/homelab/backup", "drill": "/usr/local/lib/homelab/drill"}
-NOT_PRUNED = 75  # exit code of a backup that has succeeded, but could not delete old ones
+NOT_PRUNED = NO_RETRY  # exit code of a backup that has succeeded, but could not delete old ones
 UNITS = "/etc/systemd/system"
 TIMERS = tuple(f"homelab-{name}.timer" for name in PROGRAMS)
 

@@ -12,6 +12,8 @@ from pathlib import Path
 
 from .settings import Settings
 
+NO_RETRY = 75  # after this exit code, systemd waits for the timer and does not try again
+
 
 class Failure(Exception):
     """Ends a command with this message and the exit code ``code``."""

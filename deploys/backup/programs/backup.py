@@ -6,11 +6,9 @@ import argparse
 from contextlib import ExitStack
 from datetime import UTC, datetime
 
-from . import Failure, archive, catalogue, lease, plane, retention, volume_repository
+from . import NO_RETRY, Failure, archive, catalogue, lease, plane, retention, volume_repository
 from .restic import Restic
 from .settings import Settings
-
-NOT_PRUNED = 75  # the backup is made, so systemd does not repeat it
 
 
 class NothingToSave(Failure):
@@ -71,7 +69,7 @@ def _back_up(settings: Settings, restic: Restic, quorum: bool) -> None:
             volume_repository.thin(settings)
     except (Failure, OSError) as error:
         text = f"restic could not delete old backups; the next backup tries it again: {error}"
-        raise Failure(text, NOT_PRUNED) from None
+        raise Failure(text, NO_RETRY) from None
 
 
 def _save(settings: Settings, restic: Restic, quorum: bool, *tags: str) -> tuple[str, str]:

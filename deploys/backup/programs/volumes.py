@@ -7,7 +7,7 @@ import json
 import sys
 from datetime import UTC, datetime
 
-from . import Failure, volume_backup, volume_repository, volume_restore
+from . import NO_RETRY, Failure, volume_backup, volume_repository, volume_restore
 from . import volume_files as files
 from . import volume_pods as pods
 from .restic import Restic
@@ -15,8 +15,6 @@ from .settings import Settings
 from .volume_backup import TooLarge
 from .volume_records import FOLDER, Record, Volume, locked, names
 from .volume_snapshots import Wish, copies
-
-NO_RETRY = 75  # the exit code if a person has to decide
 
 
 def parser() -> argparse.ArgumentParser:

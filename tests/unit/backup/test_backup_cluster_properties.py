@@ -139,7 +139,7 @@ def test_the_last_good_data_exists_and_the_exit_code_is_true(tmp_path, monkeypat
             if event == "backup":
                 code, _ = plane.run(backup)
                 made = [world.files[one]["etcd.db"] for one in world.files.keys() - known]
-                assert made == ([live] if code in (0, backup.NOT_PRUNED) else [])
+                assert made == ([live] if code in (0, backup.NO_RETRY) else [])
                 done[event] += code == 0
             else:
                 ids = ["latest", *(one.id for one in list(world.files)[-2:])]
