@@ -40,8 +40,9 @@ unmount /var/lib/kubelet/pods/
 	exit 1
 }
 # The network namespace of a dead pod keeps the pod's address, which a new pod may get.
-for namespace in /run/netns/cni-*; do
-	[ ! -e "$namespace" ] || ip netns delete "${namespace##*/}" || :
+# CRI-O names a pod's namespaces by one UUID (its internal/config/nsmgr/nsmgr_linux.go).
+for namespace in /run/netns/cni-* /run/utsns/*-*-*-*-*; do
+	[ ! -e "/run/netns/${namespace##*/}" ] || ip netns delete "${namespace##*/}" || :
 done
 # Cilium's BPF programs work as long as they are pinned, and would intercept packets of the next pod
 # network. Its CNI file would take precedence over the next network's.

@@ -31,7 +31,8 @@ RULES = {
                              f"run {CLUSTER}", CLUSTER),
     "image.content": Rule("images", C, "the next pod with this image runs undeclared software",
                           "remove the image with `crictl rmi {subject}` on {machine}, then run "
-                          f"{CLUSTER}, which loads it again"),
+                          f"{CLUSTER}, which loads it again. CRI-O keeps an image that is in use: "
+                          "stop kubelet and remove those containers first"),
     "image.running": Rule("images", C, "the container runs undeclared software, with the cluster's "
                           "keys",
                           f"on {{machine}}: crictl rm -f $(crictl ps -q {IN_SYSTEM} --name "

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Generator
+
+from pyinfra.api import StringCommand, operation
+
 from deploys.runtime.documents.cni_bridge import cni_bridge
 from deploys.runtime.documents.kubelet import kubelet
 from deploys.runtime.documents.pod_routes import pod_routes
@@ -12,6 +16,7 @@ from homelab.artefacts.fetch import LIMIT
 from homelab.site.model import Machine, Site
 from operations import artefacts, conditions, gate, layer
 from operations.run import Run
+from operations.step import step_script
 
 TRANSFER_S = int(LIMIT) + 600  # it may first wait for the script of an earlier run
 
@@ -61,6 +66,12 @@ def run_runtime(run: Run, machine: Machine) -> None:
         )
     if run.differs(machine, unit):
         layer.apply_layer(name="Runtime: kubelet's unit", layer=unit)
+
+
+@operation()
+def restart_runtime(service: str) -> Generator[StringCommand, None, None]:
+    """Start the installed program in place of the one that runs."""
+    yield StringCommand(step_script(f"systemctl restart {service}"))
 
 
 def load_images(run: Run, keep: bool = False) -> None:

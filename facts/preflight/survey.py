@@ -107,6 +107,7 @@ class Survey:
     bridge: str = ""  # the range of this machine's pods, if the CNI "bridge" connects them
     kube_proxy: bool = False  # the kernel has kube-proxy's rules
     runs: dict[str, str] = field(default_factory=dict)  # "kubelet", "etcd", … -> "1.36.4"
+    runtimes: dict[str, str] = field(default_factory=dict)  # "containerd", "crio" -> what runs
     # "networking.k8s.io/v1beta1 ipaddresses": requested, but not in the declared version
     dropped: list[str] = field(default_factory=list)
     no_metrics: str = ""  # why the API server did not say what was requested
@@ -227,11 +228,14 @@ def _set_field(survey: Survey, tag: str, rest: str) -> None:
         case "@runs":
             versions.parse(words[1])
             survey.runs[words[0]] = words[1]
+        case "@runtime":
+            versions.parse(words[1])
+            survey.runtimes[words[0]] = words[1]
         case "@dropped" | "@refused":
             getattr(survey, tag[1:]).append(rest)
         case "@idle" | "@masked" | "@cni" | "@drops":
             getattr(survey, tag[1:]).append(rest)
-        case "@swaps-at-boot" | "@at-boot" | "@kernel-lacks":
+        case "@swaps-at-boot" | "@at-boot" | "@kernel-lacks" | "@writes-dns":
             getattr(survey, tag[1:].replace("-", "_")).append(rest)
         case "@source" | "@snap":
             getattr(survey, f"{tag[1:]}s").append(rest)

@@ -90,6 +90,11 @@ sed -n 's#^ *image: .*/\(kube-[a-z-]*\|etcd\):v*\([0-9.]*\).*#@runs \1 \2#p' \
 kubelet=/proc/$(systemctl show --property=MainPID --value kubelet 2>/dev/null)/exe
 [ -e "$kubelet" ] || kubelet=/usr/local/bin/kubelet
 [ ! -e "$kubelet" ] || "$kubelet" --version | sed -n 's/.* v\([0-9.]*\).*/@runs kubelet \1/p'
+# The container runtime also goes on with its old program after the file was replaced.
+[ ! -s "$claim" ] || for pid in $(systemctl show --property=MainPID --value containerd crio 2>/dev/null); do
+	[ ! -e "/proc/$pid/exe" ] || "/proc/$pid/exe" --version |
+		sed -nE '1s/^(containerd|crio) .* v?([0-9]+\.[0-9]+\.[0-9]+).*/@runtime \1 \2/p'
+done
 [ ! -s "$way_back/version" ] || say 'runs before' "$way_back/version"
 # kubelet can't request a new certificate if API servers refuse the one that it has.
 if grep -qs '"member"' "$claim"; then

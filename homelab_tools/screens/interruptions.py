@@ -39,6 +39,7 @@ TURNS = {
         "kubelet or the runtime restarts; pods keep running",
         "faults#containerd-restarts",
     ),
+    "CRI-O": _Turn("rolling change of", "pods move away; the new CRI-O restarts those that stay"),
     "Upgrade": _Turn("upgrade of", "pods move away, Kubernetes restarts", "faults-bridge#upgrade"),
     "Cilium": _Turn("Cilium connects the pods of", "pods move away", "faults-bridge#migration"),
     "kube-proxy": _Turn(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import io
 import json
+import re
 import subprocess
 import sys
 import tarfile
@@ -13,8 +14,10 @@ from pathlib import Path
 import pytest
 
 from homelab.artefacts.images import HEALTH, locked_image
+from homelab.site import derived
 from tests.e2e.support.cluster import Cluster
-from tests.e2e.support.drift import SETTLED_S, until_clean
+from tests.e2e.support.drift import SETTLED_S, drift, until_clean
+from tests.e2e.support.pyinfra import changes, deploy
 from tests.e2e.support.rig import Rig
 
 pytestmark = pytest.mark.usefixtures("healthy")
@@ -70,6 +73,28 @@ def test_every_node_has_the_declared_runtime(rig: Rig, cluster: Cluster) -> None
     nodes = cluster.core.list_node().items
     found = {node.status.node_info.container_runtime_version for node in nodes}
     assert found == {f"{runtime}://{rig.site.lock.versions[runtime]}"}
+
+
+def test_a_runtime_of_another_version_is_restarted_with_the_locked_one(rig: Rig) -> None:
+    """As after a deploy that was killed between the new program and the machine's turn."""
+    node, service = rig.workers[-1], derived.runtime_service(rig.site)
+    locked = rig.site.lock.versions[rig.site.kubernetes.runtime]
+    other = locked[:-1] + str((int(locked[-1]) + 1) % 10)
+    pods = "crictl pods -q --state ready | sort"
+    before = rig.root(node, pods)
+    rig.root(
+        node,
+        f"set -e; cd /usr/local/bin; LC_ALL=C sed 's/{re.escape(locked)}/{other}/g' {service} "
+        f">/var/tmp/other; chmod 755 /var/tmp/other; mount --bind /var/tmp/other {service}; "
+        f"systemctl restart {service}; umount -l {service}; rm /var/tmp/other",
+    )
+    (finding,) = drift(rig).findings
+    assert (finding["machine"], finding["actual"]) == (node, f"installed, but {other} still runs")
+    done = deploy(rig, "old-runtime", "--json")
+    assert done.returncode == 0, done.stderr[-3000:]
+    assert {machine for step, machine in changes(done).made if "restarts with" in step} == {node}
+    assert rig.root(node, pods) == before
+    assert until_clean(rig, SETTLED_S).ids == set()
 
 
 def test_a_privileged_pod_runs_an_image_of_the_users_folder(rig: Rig, folder: Path) -> None:

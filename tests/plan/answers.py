@@ -87,6 +87,8 @@ def member_lines(site: Site, machine: Machine) -> list[str]:
     if machine in derived.nodes(site):
         lines.append(f"@claim {json.dumps({'site': site.name, 'phase': 'member'})}")
         lines.append(f"@runs kubelet {site.kubernetes.version}")
+        runtime = site.lock.versions[site.kubernetes.runtime]
+        lines.append(f"@runtime {derived.runtime_service(site)} {runtime}")
     planes = derived.control_planes(site)
     if machine in planes:
         before = planes[: planes.index(machine) + 1] if machine != planes[0] else ()

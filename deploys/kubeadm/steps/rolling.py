@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from deploys.kubeadm import layers
+from deploys.runtime import steps as node
+from deploys.runtime import version
 from deploys.runtime.documents.kubelet import kubelet
 from deploys.runtime.documents.runtime import runtime
 from homelab.documents.document import Layer
@@ -15,14 +17,29 @@ from operations.turn import turn
 
 def to_roll(run: Run) -> list[Machine]:
     """The members whose runtime, kubelet or control plane is not as declared."""
-    return [machine for machine in run.members if _changed_layers(run, machine)]
+    return [m for m in run.members if _changed_layers(run, m) or _has_old_runtime(run, m)]
 
 
 def roll_machine(run: Run, machine: Machine) -> None:
-    """Apply the changed layers of one machine. Its pods keep running."""
-    with turn(run, machine, "Rolling"):
-        for item in _changed_layers(run, machine):
+    """Apply the changed layers of one machine. Its pods keep running, or move away if a new
+    runtime would end them."""
+    changed, is_old = _changed_layers(run, machine), _has_old_runtime(run, machine)
+    evict = is_old and version.ends_pods(run.site, run.surveys[machine.name])
+    with turn(run, machine, "CRI-O" if evict else "Rolling", evict=evict):
+        if is_old and "runtime" not in (item.name for item in changed):  # that layer restarts it
+            node.restart_runtime(
+                name=f"Rolling: {machine.name}, {run.site.kubernetes.runtime} restarts with "
+                f"{version.locked(run.site)}",
+                service=derived.runtime_service(run.site),
+            )
+        for item in changed:
             layer.apply_layer(name=f"Rolling: {machine.name}, {item.name}", layer=item)
+
+
+def _has_old_runtime(run: Run, machine: Machine) -> bool:
+    """An upgrade restarts the runtime itself."""
+    survey = run.surveys[machine.name]
+    return machine not in run.outdated and bool(version.other_version(run.site, survey))
 
 
 def _changed_layers(run: Run, machine: Machine) -> list[Layer]:

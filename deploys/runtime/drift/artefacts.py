@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
+from deploys.runtime import version
 from facts.view import Observed, View
 from homelab.artefacts.artefact import Artefact
 from homelab.drift.finding import Finding
@@ -27,7 +28,18 @@ def findings(view: View, observed: Observed) -> Iterator[Finding]:
     if read is None or read.files is None or read.stamps is None:
         return
     for artefact, sha256 in observed.artefacts:
-        yield from _artefact(observed, artefact, sha256, read)
+        found = list(_artefact(observed, artefact, sha256, read))
+        yield from found
+        if artefact.name == view.site.kubernetes.runtime and not found:
+            yield from _running(view, observed)
+
+
+def _running(view: View, observed: Observed) -> Iterator[Finding]:
+    survey, site = observed.facts.survey, view.site
+    if survey and (runs := version.other_version(site, survey)):
+        yield Finding("artefact.version", observed.name, site.kubernetes.runtime,
+                      version.locked(site), f"installed, but {runs} still runs",
+                      "not-yet-applied")  # fmt: skip
 
 
 def _artefact(

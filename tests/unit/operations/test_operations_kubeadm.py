@@ -116,6 +116,15 @@ def test_a_wipe_removes_the_networks_of_dead_pods(machine: Machine) -> None:
     assert machine.files("/run/netns") == {"/run/netns/mine"}
 
 
+def test_a_wipe_tells_crios_networks_from_those_of_other_programs(machine: Machine) -> None:
+    pod, other = (f"{n}b0c2f1e-7d5a-4c3b-9e8f-0a1b2c3d4e5f" for n in (1, 2))
+    machine.does("mkdir -p /run/netns /run/utsns")
+    machine.does(f"touch /run/netns/{pod} /run/utsns/{pod} /run/netns/{other}")
+    machine.does(f"mount --bind /proc/self/ns/net /run/netns/{pod}")
+    machine.does(step_script(WIPE))
+    assert machine.files("/run/netns") == {f"/run/netns/{other}"}
+
+
 def test_a_reset_deletes_configuration_keys_and_logs(machine: Machine) -> None:
     used_control_plane(machine).does(reset_script())
     assert machine.files(*FOLDERS) == SETTINGS - REMAINS

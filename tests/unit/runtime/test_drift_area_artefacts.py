@@ -11,7 +11,7 @@ from facts.runtime.artefacts import ArtefactFile, Artefacts
 from homelab.artefacts.artefact import Artefact, Install
 from homelab.drift.finding import Finding
 from homelab_tools.drift.catalogue import RULES
-from tests.unit.drift.drift_views import view
+from tests.unit.drift.drift_views import member, view
 
 SHA, OTHER = "a" * 64, "b" * 64
 BIN, PLUGIN = "/usr/local/bin/kubelet", "/opt/cni/bin/bridge"
@@ -98,3 +98,20 @@ def test_the_time_of_the_change_is_the_ctime() -> None:
     assert finding.since is not None
     assert finding.since.timestamp() == 1795500099.5
     assert (finding.expected, finding.actual) == (f"sha256 {SHA[:12]}", f"sha256 {OTHER[:12]}")
+
+
+@pytest.mark.parametrize("stamp", [SHA, OTHER])
+def test_a_runtime_that_runs_its_old_program_is_one_finding(stamp) -> None:
+    site = view().site
+    locked = site.lock.versions["containerd"]
+    runtime = Artefact("containerd", locked, "x/c.tgz", "archive", install=(Install("c", "/c"),))
+
+    def actual(runs):
+        survey, read = member(site, runtimes=runs), with_stamp("containerd", stamp, stat("/c"))
+        seen = view({"w1": {"artefacts": read, "survey": survey}})
+        observed = replace(seen.machine("w1"), artefacts=((runtime, SHA),))
+        return [finding.actual for finding in findings(seen, observed)]
+
+    pending = ["another version"] * (stamp != SHA)
+    assert actual({"containerd": "1.7.0"}) == (pending or ["installed, but 1.7.0 still runs"])
+    assert actual({"containerd": locked}) == actual({}) == pending
