@@ -17,6 +17,7 @@ from deploys.preflight.comparisons import (
     runtime,
     virtual_ip,
 )
+from deploys.preflight.network import name_servers, other_networks
 from deploys.preflight.pod_network import pod_network
 from deploys.preflight.software import firewalls, next_boot, rivals, services
 from deploys.preflight.sources import package_database, package_sources
@@ -203,7 +204,7 @@ CONDITIONS: tuple[Condition, ...] = (
     privileges, debian, cgroups, size, disk_space, disk_speed, swap, shared_kernel, identity, clock,
     own_address, nics, listeners, cluster, runtime, encryption, changes, pod_network,
     kubernetes, apis, etcd, virtual_ip, cilium_kernel, firewalls, rivals, services, next_boot,
-    package_database, package_sources,
+    name_servers, other_networks, package_database, package_sources,
 )  # fmt: skip
 
 

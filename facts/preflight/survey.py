@@ -95,6 +95,7 @@ class Survey:
     addresses: dict[str, str] = field(default_factory=dict)  # IPv4 -> interface
     nameservers: list[str] | None = None  # those that pods get as well
     macs: dict[str, str] = field(default_factory=dict)  # permanent MAC -> interface
+    below: dict[str, list[str]] = field(default_factory=dict)  # VLAN, bond, bridge -> its parts
     claim: dict[str, str] = field(default_factory=dict)
     tokens: list[str] = field(default_factory=list)  # IDs from the file TOKENS
     restoring: str = ""  # the flags in the file RESTORING: a restore was interrupted
@@ -137,6 +138,8 @@ class Survey:
     masked: list[str] = field(default_factory=list)
     snaps: list[str] = field(default_factory=list)
     configured: dict[str, str] = field(default_factory=dict)  # service -> somebody else's file
+    has_our_network: bool = False  # a deploy has configured it
+    writes_dns: list[str] = field(default_factory=list)  # programs that replace resolv.conf
     cni: list[str] = field(default_factory=list)  # files of pod networks
     drops: list[str] = field(default_factory=list)  # "FAMILY TABLE CHAIN" with the policy drop
     drops_at_boot: dict[str, str] = field(default_factory=dict)  # unit -> file
@@ -258,6 +261,10 @@ def _set_field(survey: Survey, tag: str, rest: str) -> None:
         case "@links":
             for link in json.loads(rest or "[]"):
                 survey.used_macs.append(link.get("address", "").lower())
+                if lower := link.get("link"):
+                    survey.below.setdefault(link["ifname"], []).append(lower)
+                if upper := link.get("master"):
+                    survey.below.setdefault(upper, []).append(link["ifname"])
                 # A bond has its first leg's MAC, even if that leg is missing.
                 if link.get("linkinfo", {}).get("info_kind") not in VIRTUAL:
                     mac = link.get("permaddr") or link.get("address", "")
@@ -278,10 +285,8 @@ def _set_field(survey: Survey, tag: str, rest: str) -> None:
             survey.packages[words[0]] = words[1]
         case "@disk":
             survey.disk_p99_ms = float(rest) if rest else None
-        case "@balances":
-            survey.balances = True
-        case "@kube-proxy":
-            survey.kube_proxy = True
+        case "@balances" | "@kube-proxy" | "@has-our-network":
+            setattr(survey, tag[1:].replace("-", "_"), True)
         case "@sysctl":
             survey.sysctls[words[0]] = " ".join(words[1:])
         case "@filesystems":

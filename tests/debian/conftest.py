@@ -24,7 +24,7 @@ def image(tmp_path_factory):
     tar = root.bare(apt, "login-base", PACKAGES)
     subprocess.run(["tar", "-C", folder, "--numeric-owner", "-xf", tar], check=True)
     folder.chmod(0o755)
-    apt.unpack(["coreutils", "sudo"], folder / "srv", folder / "opt")
+    apt.unpack(["coreutils", "openresolv", "sudo"], folder / "srv", folder / "opt")
     setup = """cp -r /opt/usr/share/locale /usr/share; localedef -i de_DE -f ISO-8859-1 de_DE
         useradd -ms /bin/bash homelab; printf 'homelab:of-user\nroot:of-root\n' | chpasswd
         systemd-id128 new >/etc/machine-id; echo "127.0.0.1 localhost $(hostname)" >/etc/hosts

@@ -46,6 +46,18 @@ def test_ufw_and_chrony(machine):
     assert found == [("another firewall", True), ("another time service", False)]
 
 
+def test_openresolv_leaves_the_name_servers_alone(machine):
+    def after_a_vpn():
+        machine.does("rm -f /etc/resolv.conf; echo ours >/etc/resolv.conf")
+        machine.does("resolvconf -d wg0 -f; echo nameserver 10.9.0.1 | resolvconf -a wg0")
+        return machine.does("cat /etc/resolv.conf")
+
+    machine.does("dpkg -i /srv/openresolv_*.deb")
+    assert "10.9.0.1" in after_a_vpn()
+    assert "name servers" in [problem.condition for problem in Patient(machine, rack()).cure()]
+    assert after_a_vpn() == "ours\n"
+
+
 def test_cloud_init_leaves_the_names_alone(machine):
     machine.does(SEED)
     assert " template\n" in machine.does(BOOT)

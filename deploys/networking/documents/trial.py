@@ -41,6 +41,7 @@ ConditionPathExists=/var/lib/homelab/network/trial
 After=local-fs.target
 Wants=network-pre.target
 Before=network-pre.target systemd-networkd.service networking.service NetworkManager.service
+Before=dhcpcd.service connman.service
 
 [Service]
 Type=oneshot

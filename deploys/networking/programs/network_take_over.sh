@@ -24,9 +24,16 @@ take_over() { # FOLDER NAMES: networkd's folder, and the interfaces that it crea
 	ports=$(for address in $uplinks; do port_of "$address"; done | paste -sd' ')
 	deployed=$(tar -tf "$trial/old.tar" etc/systemd/networkd.conf.d/homelab.conf 2>/dev/null) || :
 	former=$(holders to "$own")
-	# only the best route: another one may be that of a rescue port
-	[ -n "$deployed" ] ||
+	if [ -z "$deployed" ]; then
+		# only the best route: another one may be that of a rescue port
 		former="$former $(ip -4 route show default via "$gateway" | awk 'NR == 1 { print $3 }')"
+		# A bond of netplan's loses its legs, and each boot would wait two minutes for it.
+		for port in $ports; do
+			for path in "$sys/$port"/upper_*; do
+				[ ! -e "$path" ] || former="$former ${path##*/upper_}"
+			done
+		done
+	fi
 	# shellcheck disable=SC2086 # a list of patterns
 	running=$(set -f && systemctl list-units --plain --no-legend --state=active,activating,failed $managers |
 		awk '{ print $1 }')
@@ -63,6 +70,10 @@ take_over() { # FOLDER NAMES: networkd's folder, and the interfaces that it crea
 		if [ -n "$running" ] || [ -z "$direct" ] || [ -z "$(holders dev "$port" to "$own")" ]; then
 			flush "$port"
 		fi
+	done
+	# The same for a bond that one of them has made under the declared name.
+	for name in $([ -n "$deployed" ] || echo "$2"); do
+		[ ! -e "$sys/$name" ] || [ -z "$(holders dev "$name")" ] || flush "$name"
 	done
 	# The machine was connected by an interface that is not declared, e.g. a bridge of netplan's.
 	for name in $former; do

@@ -72,6 +72,19 @@ def test_an_undeclared_uplink_loses_its_address_for_good(tmp_path: Path, before:
     assert "Name=eno2\n[Link]\nUnmanaged=yes" in (tmp_path / "08-homelab-eno2.network").read_text()
 
 
+def test_a_bond_that_loses_its_legs_is_not_awaited(tmp_path: Path) -> None:
+    before = "ip link add lan type bridge; mkdir lan eno1/upper_lan"
+    after(tmp_path, BONDED, before, "")
+    assert "Name=lan\n[Link]\nUnmanaged=yes" in (tmp_path / "08-homelab-lan.network").read_text()
+
+
+@pytest.mark.parametrize(("before", "held"), [(":", ["taken=1"]), (DEPLOYED, ["bond0", "taken="])])
+def test_another_managers_bond_of_the_declared_name_loses_its_lease(tmp_path, before, held) -> None:
+    bond = "ip link add bond0 type bridge; mkdir bond0; ip addr add 192.168.10.157/24 dev bond0"
+    assert after(tmp_path, BONDED, f"{before}; {bond}", HELD) == held
+    assert not list(tmp_path.glob("08-*"))
+
+
 def test_a_rescue_port_of_a_deployed_machine_stays(tmp_path: Path) -> None:
     route = f"ip route add default via {SITE.network.gateway} dev eno2 onlink metric 1024"
     before = f"{DEPLOYED}; ip addr add 10.9.9.9/24 dev eno2; {route}"

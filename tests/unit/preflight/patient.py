@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 
-from deploys.preflight import software, sources
+from deploys.preflight import network, software, sources
 from deploys.preflight.view import Problem, View
 from facts.preflight.survey import Survey, parse, script
 from homelab.site.model import Site
@@ -13,6 +13,7 @@ from tests.unit.operations.sandbox import Machine
 
 CONDITIONS = (
     *(software.firewalls, software.rivals, software.services, software.next_boot),
+    *(network.name_servers, network.other_networks),
     *(sources.package_database, sources.package_sources),
 )
 STATUS = "/var/lib/dpkg/status"
