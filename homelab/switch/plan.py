@@ -70,11 +70,10 @@ def plan(wanted: Wanted, switch: Switch, first: int, legs: Iterable[Leg]) -> lis
             problems += _find_unready_legs(group, by_mac)
         steps += found
     problems += [
-        f"port {plug.port} of {plug.machine} has {line!r}, which can't be removed automatically: "
-        "remove it by hand"
-        for plug in wanted.plugs
-        for line in render.vlan_lines(switch.running.interfaces[plug.port])
-        if render.inverse_line(line) is None
+        f"{edit.view} has {edit.back!r}, which can't be removed automatically: remove it by hand"
+        for step in steps
+        for edit in step.edits
+        if not edit.do
     ]
     if problems:
         raise Refused(problems)

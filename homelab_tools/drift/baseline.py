@@ -18,6 +18,7 @@ from typing import Any
 from homelab import formats
 from homelab.drift.finding import CLUSTER, Finding
 from homelab.site.fault import Fault, SiteError
+from homelab.site.load import NO_PYTHON
 from homelab.site.text_file import TextFileError, read_text
 from homelab_tools.drift.catalogue import RULES
 from homelab_tools.drift.history import is_unread, unread_machines
@@ -125,6 +126,9 @@ def _syntax_fix(text: str, error: ValueError) -> str:
     """tomllib names only the place, where the cause may be hard to see."""
     place = re.search(r"at line (\d+), column (\d+)", str(error))
     line = text.split("\n")[int(place[1]) - 1] if place else ""
+    for starts, fix in NO_PYTHON.items():
+        if line.lstrip().startswith(starts):
+            return fix
     if place and not (character := line[int(place[2]) - 1 :][:1]).isascii():
         return f'U+{ord(character):04X} is not allowed there; use plain spaces and "quotes"'
     return "write it as until = 2027-01-31" if line.strip().startswith("until") else "fix that line"

@@ -116,6 +116,12 @@ def test_an_invalid_file(tmp_path: Path, text: str, fault: str) -> None:
     assert observed.startswith(fault)
 
 
+@pytest.mark.parametrize(("line", "fix"), [("```toml", "remove the lines"), ("<<<<<<< a", "merge")])
+def test_lines_of_other_programs(tmp_path: Path, line: str, fix: str) -> None:
+    (observed,) = errors(tmp_path, f"{line}\n[[accepted]]\n")
+    assert fix in observed
+
+
 def test_a_file_that_cannot_be_read(tmp_path: Path) -> None:
     with pytest.raises(BaselineError, match=r"none\.toml: can't be read \(No such file"):
         read(tmp_path / "none.toml")

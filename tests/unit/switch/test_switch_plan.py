@@ -169,6 +169,12 @@ def test_a_setting_that_cannot_be_restored_is_refused() -> None:
         planned(switch, wanted_groups(site()))
 
 
+def test_an_unknown_setting_stays_on_a_port_that_does_not_change() -> None:
+    switch = machine(ports={"GigabitEthernet0/0/2": ["port vlan-mapping vlan 10 map-vlan 20"]})
+    changes = {"network.bonds": (BONDS["none"],)}
+    assert planned(switch, wanted_groups(site(changes=changes)), "none") == []
+
+
 def test_the_commands_for_one_machine() -> None:
     """The same commands as in docs/switch.md."""
     changes: dict[str, Any] = {"network.vlans": (Vlan(id=20),)}
