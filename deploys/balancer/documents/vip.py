@@ -34,6 +34,8 @@ from homelab.site.model import Machine, Site
 
 CONFIG = "/etc/keepalived/keepalived.conf"
 SCRIPT = "/usr/local/lib/homelab/check-haproxy"
+RELEASE = "/usr/local/lib/homelab/release-vip"
+ON_STOP = "/etc/systemd/system/keepalived.service.d/homelab-stop.conf"
 # After a boot, LACP needs some seconds until adverts arrive. A keepalived that starts earlier
 # misses them, and takes the VIP from its holder.
 BOND_DELAY_S = 3
@@ -54,6 +56,8 @@ def keepalived(site: Site, machine: Machine, traits: Traits) -> Layer:
             Document(
                 "/etc/systemd/system/keepalived.service.d/homelab.conf", unit(site, "vip", drop_in)
             ),
+            Document(RELEASE, release(site, machine, traits), mode=0o755),
+            Document(ON_STOP, unit(site, "vip", f"\n[Service]\nExecStop=-{RELEASE}\n")),
         ),
         # keepalived refuses a script that does not exist yet, or is in a folder like /tmp.
         # That of Debian 13 (2.3.3) also refuses /bin, which is a symbolic link.
@@ -62,7 +66,10 @@ def keepalived(site: Site, machine: Machine, traits: Traits) -> Layer:
         activate=ACTIVATE,
         units=("keepalived.service",),
         live=has_loaded("keepalived"),
-        rewrite=Rewrite(passive=(SCRIPT,), then=mark_loaded("keepalived")),
+        rewrite=Rewrite(
+            passive=(SCRIPT, RELEASE, ON_STOP),
+            then=f"systemctl daemon-reload\n{mark_loaded('keepalived')}",
+        ),
     )
 
 
@@ -170,6 +177,21 @@ def check(site: Site, machine: Machine) -> str:
         api_port=derived.balanced_port(site),
         peers=" ".join(peers),
         seconds=f"{site.timings.check_timeout_ms / 1000:g}",
+    )
+
+
+def release(site: Site, machine: Machine, traits: Traits) -> str:
+    """The script that stops keepalived. A backup's skew is shorter than one advert."""
+    advert_s = site.timings.advert_ms / 1000
+    return program(
+        site,
+        "vip",
+        "deploys/balancer/programs/vip_release.sh",
+        vip=site.api.vip,
+        interface=interface(site, machine, traits),
+        peers=len(derived.balancers(site)) - 1,
+        resigned=f"{advert_s:g}",
+        died=f"{advert_s * (site.timings.advert_fall + 1):g}",
     )
 
 
