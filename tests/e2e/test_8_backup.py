@@ -12,6 +12,7 @@ import pytest
 from deploys.backup import credentials
 from deploys.backup.names import PROGRAMS, RESTIC
 from deploys.kubeadm.documents import apiserver
+from facts.kubernetes.etcd import local_etcdctl
 from facts.preflight.survey import CLAIM
 from homelab.site import derived
 from tests.e2e.support import looking
@@ -120,6 +121,30 @@ def test_the_cluster_is_made_again_from_the_backup(rig: Rig) -> None:
     again = deploy(rig, "restored-again", "--json")
     assert again.returncode == 0, again.output[-3000:]
     assert not changes(again).made
+    assert until_clean(rig, SETTLED_S).ids == set()
+
+
+@pytest.mark.long
+def test_the_commands_save_and_restore_a_cluster_whose_etcd_has_no_space(rig: Rig) -> None:
+    """The alarm is raised by hand: to fill 2 GiB would take long. tests/built fills a small one."""
+    first, pki = rig.control_planes[0], "/etc/kubernetes/pki/etcd"
+    member = json.loads(rig.root(first, f"{local_etcdctl()} endpoint status"))
+    alarm = {"action": "ACTIVATE", "alarm": "NOSPACE"}
+    alarm["memberID"] = str(member[0]["Status"]["header"]["member_id"])
+    rig.root(first, f"{SAVE}; curl -fsS --cacert {pki}/ca.crt --cert {pki}/healthcheck-client.crt "
+                    f"--key {pki}/healthcheck-client.key -d '{json.dumps(alarm)}' "
+                    "https://127.0.0.1:2379/v3/maintenance/alarm")  # fmt: skip
+    write = f"{KUBECTL} create configmap after-the-alarm 2>&1 || :"
+    assert "space exceeded" in rig.root(first, write)
+
+    said = looking.homelab(rig, "backup", "--only", "cluster")
+    assert "etcd has no space" in said
+    made = re.search(r"snapshot (\w{8})", said)[1]
+    looking.homelab(rig, "restore", "--snapshot", made, "--cluster", rig.site.name, "-y")
+    wait_until_healthy(rig)
+    assert rig.root(first, SECRET) == "YmVmb3Jl"  # "before"
+    assert "created" in rig.root(first, write)
+    rig.root(first, f"{KUBECTL} delete configmap after-the-alarm")
     assert until_clean(rig, SETTLED_S).ids == set()
 
 
