@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from deploys.provisioning.documents import first_port
-from deploys.provisioning.programs.disks import Disk, identifier, matching
+from deploys.provisioning.programs.disks import SECTOR, Disk, identifier, matching
 from deploys.provisioning.programs.survey import Hardware
 from homelab.site import derived
 from homelab.site.model import Machine, Site
@@ -47,12 +47,21 @@ def refusals(site: Site, machine: Machine, hardware: Hardware) -> Iterator[str]:
         yield f"{problem}. {fix}"
     elif disk.size < SMALLEST:
         yield f"its disk has only {disk.size / 1e9:.0f} GB. Declare one with 16 GB or more"
+    elif disk.sector != SECTOR and not hardware.uefi:
+        yield (
+            f"its disk has sectors of {disk.sector} bytes, from which a BIOS can't boot. "
+            "Let the firmware boot by UEFI, or declare another disk"
+        )
     if first_port(machine, hardware.links) is None:
-        yield "none of its declared ports has a cable. Connect one"
+        yield "none of its declared ports has a cable, or no leg of its bond. Connect one"
     if hardware.address_taken:
         yield f"another device has its address {machine.address}. Declare a free one"
     # Of its own cluster, the controller can ask whether the machine is still a member.
-    own = {f"{site.api.vip}:{derived.balanced_port(site)}"}
-    own |= {f"{plane.address}:{derived.API_PORT}" for plane in derived.control_planes(site)}
-    if others := sorted({*hardware.running} - own):
+    if others := sorted({*hardware.running} - own_apis(site)):
         yield f"it is a node of another cluster, which runs at {others[0]}. Reset it there"
+
+
+def own_apis(site: Site) -> set[str]:
+    """Each ADDRESS:PORT of the site's cluster."""
+    planes = {f"{plane.address}:{derived.API_PORT}" for plane in derived.control_planes(site)}
+    return planes | {f"{site.api.vip}:{derived.balanced_port(site)}"}

@@ -34,13 +34,15 @@ def job(site: Site, machine: Machine, disk: Disk, port: Link, key: str) -> Job:
         key=key,
         files=files,
         network={"/etc/systemd/network/90-first.network": _network(site, machine, port)},
+        first_address=machine.first_address,
     )
 
 
 def first_port(machine: Machine, links: Sequence[Link]) -> Link | None:
-    """The first declared port that has a cable."""
+    """The first declared port that has a cable. One beside the bond may be in another network."""
     cabled = {link.mac: link for link in links if link.speed_mbps}
-    macs = (derived.mac(nic.mac) for nic in machine.nics)
+    legs = [nic for nic in machine.nics if nic.bond]
+    macs = (derived.mac(nic.mac) for nic in legs or machine.nics)
     return next((cabled[mac] for mac in macs if mac in cabled), None)
 
 

@@ -86,10 +86,12 @@ def pin(job: Job, port: int, key: str) -> None:
     config, file = Path("~/.ssh/config").expanduser(), Path("~/.ssh/known_hosts").expanduser()
     if config.exists():
         file = Path(Settings(config, job.address, job.user, port).known_hosts()[0])
-    name = job.address if port == 22 else f"[{job.address}]:{port}"
+    # With a key for its first address, the deploy would go there: groups.ssh_address.
+    addresses = filter(None, (job.address, job.first_address))
+    names = [address if port == 22 else f"[{address}]:{port}" for address in addresses]
     file.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    if file.is_file():
+    for name in names if file.is_file() else ():
         subprocess.run(["ssh-keygen", "-R", name, "-f", file], capture_output=True, check=True)
     lacks_newline = file.is_file() and file.read_bytes()[-1:] not in (b"", b"\n")
     with file.open("a") as end:
-        end.write("\n" * lacks_newline + f"{name} {key}\n")
+        end.write("\n" * lacks_newline + f"{names[0]} {key}\n")

@@ -47,6 +47,14 @@ def chosen(site: Site, names: Sequence[str]) -> list[Machine]:
     return machines
 
 
+def require_plain_network(site: Site) -> None:
+    if site.network.vlan is not None:
+        raise MetalError(
+            f"network.vlan is {site.network.vlan}, but a box boots and is installed without a tag. "
+            "Leave it out, and declare it after the first deploy"
+        )
+
+
 def answers(machine: Machine) -> bool:
     """Whether a system with the known host key, other than the live one, runs at its address."""
     trusts = "ignore" if machine.ssh_host_key == "ignore" else "known"  # it saves no new key

@@ -27,6 +27,10 @@ from homelab_tools.wording import few
 # What pyinfra prints around a cause
 NO_CAUSE = re.compile(r"^\s*$|^-->|(Success|Connected|Ready|executed \d+ commands)$")
 PACE_S = 3
+NOT_RESET = (
+    "WAS NOT RESET. Its disk still has a node of your cluster. What it has of volumes and of etcd "
+    "may be newer than any backup."
+)
 
 
 def install(
@@ -35,7 +39,7 @@ def install(
     machines = find.chosen(site, names)
     if strange := sorted({*erase} - {machine.name for machine in machines}):
         raise MetalError(f"--erase {strange[0]}: this run has only {few(m.name for m in machines)}")
-    _require_plain_network(site)
+    find.require_plain_network(site)
     logins, running = find.live_systems(site, machines, boot, waits=not dry)
     for machine in machines:
         if machine.name not in logins:
@@ -54,14 +58,6 @@ def install(
         click.echo(f"Debian runs on {few(jobs)}. Next: {hint('deploy')}")
 
 
-def _require_plain_network(site: Site) -> None:
-    if site.network.vlan is not None:
-        raise MetalError(
-            f"network.vlan is {site.network.vlan}, but a box boots and is installed without a tag. "
-            "Leave it out, and declare it after the first deploy"
-        )
-
-
 def _plan(
     site: Site, machines: Sequence[Machine], logins: Mapping[str, ssh.Login]
 ) -> dict[str, Job]:
@@ -74,25 +70,20 @@ def _plan(
             return error
 
     surveys = ssh.on_all(survey, machines)
-    read_well = [one for one in surveys if isinstance(one, Hardware)]
-    has_linux = any(disk.apis or disk.host_name for one in read_well for disk in one.disks)
-    has_data = any(
-        isinstance(one, Hardware) and (disk := choice.declared(machine, one)) and disk.holds
-        for machine, one in zip(machines, surveys, strict=True)
-    )
-    nodes = members.nodes(site) if has_linux or has_data else set()
+    nodes = _members(site, machines, surveys)
     jobs, problems = {}, []
     for machine, hardware in zip(machines, surveys, strict=True):
         if isinstance(hardware, MetalError):
             problems.append(f"  {machine.name}: {hardware}")
             continue
-        member = members.refusal(machine, [disk.host_name for disk in hardware.disks], nodes)
-        refusals = [*choice.refusals(site, machine, hardware), *filter(None, [member])]
-        problems += [f"  {machine.name}: {refusal}" for refusal in refusals]
         disk, port = (
             choice.declared(machine, hardware),
             documents.first_port(machine, hardware.links),
         )
+        member = members.refusal(machine, [one.host_name for one in hardware.disks], nodes)
+        keeper = members.backup_refusal(site, machine) if disk and disk.holds else ""
+        refusals = [*choice.refusals(site, machine, hardware), *filter(None, [member, keeper])]
+        problems += [f"  {machine.name}: {refusal}" for refusal in refusals]
         if disk and port and not refusals:
             key = live.public_key(machine.ssh_key)
             jobs[machine.name] = documents.job(site, machine, disk, port, key)
@@ -101,9 +92,30 @@ def _plan(
             )
             about = f"Debian 13 on {machine.disk}, {choice.describe(disk)}.{others}"
             click.echo(make_visible(f"{machine.name}: {about}"))
+            if choice.own_apis(site) & {*disk.apis}:  # a reset deletes the files that name them
+                click.echo(f"{machine.name}: {NOT_RESET}")
     if problems:
         raise MetalError("no disk was changed, because", *problems)
     return jobs
+
+
+def _members(
+    site: Site, machines: Sequence[Machine], surveys: Sequence[Hardware | MetalError]
+) -> set[str]:
+    """The cluster's nodes. Any disk with data may have one of them, for example in LVM."""
+    boxes = [
+        (m, one) for m, one in zip(machines, surveys, strict=True) if isinstance(one, Hardware)
+    ]
+    disks = [disk for _, box in boxes for disk in box.disks]
+    if not any(disk.holds for disk in disks):
+        return set()
+    try:
+        return members.nodes(site, [api for _, box in boxes for api in box.running])
+    except MetalError:
+        erases = any((disk := choice.declared(m, box)) and disk.holds for m, box in boxes)
+        if erases or any(disk.host_name for disk in disks):
+            raise
+        return set()  # a USB stick must not keep a new disk from a broken cluster
 
 
 def _confirm(jobs: Mapping[str, Job], erase: Collection[str], yes: bool) -> None:

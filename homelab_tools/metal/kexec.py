@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from io import BufferedIOBase
+from ipaddress import IPv4Network
 from pathlib import Path
 from typing import cast
 
@@ -22,7 +23,7 @@ from homelab import shell
 from homelab.hints import hint
 from homelab.site import Machine, Site
 from homelab_tools import ssh
-from homelab_tools.metal import MetalError, find, live, members
+from homelab_tools.metal import MetalError, find, interface, live, members
 
 FOLDER = "/var/lib/homelab-kexec"
 SECONDS = 600
@@ -32,6 +33,11 @@ TAKE_OVER = f"mkdir -p {CARRIED}; cp /network/* {CARRIED} 2>/dev/null || :\n"
 
 def prepare(site: Site, machine: Machine) -> dict[str, bytes]:
     """The files of the machine's network. MetalError unless it may be stopped."""
+    # What the installation would refuse, when the machine has stopped already
+    find.require_plain_network(site)
+    interface.choose(None, IPv4Network(site.network.subnet))
+    if why := members.backup_refusal(site, machine):
+        raise MetalError(f"{machine.name}: {why}")
     script = shell.script("homelab_tools/metal/kexec.sh", claim=CLAIM, folder=FOLDER)
     reply = ssh.run(ssh.login_of(machine), script, SECONDS)
     if reply.failure:

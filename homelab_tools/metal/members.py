@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import socket
 from collections.abc import Collection
-from contextlib import suppress
 
+from deploys.provisioning.choice import own_apis
+from deploys.provisioning.programs.survey import answers
 from facts.preflight.survey import CLAIM
 from homelab.hints import hint
 from homelab.site import Machine, Site, derived
@@ -17,14 +17,18 @@ ASK = f"[ -e {CLAIM} ] || exit 0\necho cluster\n{KUBECTL} --request-timeout=20s 
 SECONDS = 40
 
 
-def nodes(site: Site) -> set[str]:
-    """Empty if no cluster runs. MetalError if one may run, and does not tell."""
+def nodes(site: Site, reached: Collection[str] = ()) -> set[str]:
+    """Empty if no cluster runs. MetalError if one may run, and does not tell.
+
+    ``reached``: the APIs that answer a box. A firewall may hide them from the controller.
+    """
     planes = derived.control_planes(site)
     replies = ssh.on_all(lambda machine: ssh.run(ssh.login_of(machine), ASK, SECONDS), planes)
     of_cluster = [reply for reply in replies if reply.output.startswith("cluster")]
     if lists := [reply.output for reply in of_cluster if not reply.failure]:
         return {line.removeprefix("node/") for text in lists for line in text.splitlines()[1:]}
-    if of_cluster or _vip_answers(site):
+    apis = own_apis(site)
+    if of_cluster or apis & {*reached} or any(ssh.on_all(answers, [*apis])):
         raise MetalError(
             f"the cluster does not tell its members, so no disk with data is erased. See why: "
             f"{hint('status')}. To give the cluster up: {hint('reset', cluster=site.name)}"
@@ -32,16 +36,22 @@ def nodes(site: Site) -> set[str]:
     return set()
 
 
-def _vip_answers(site: Site) -> bool:
-    with suppress(OSError):
-        socket.create_connection((site.api.vip, derived.balanced_port(site)), 3).close()
-        return True
-    return False
-
-
 def refusal(machine: Machine, names: Collection[str], members: Collection[str]) -> str:
     """``names``: the host names on the box's disks."""
     if member := next((name for name in (machine.name, *names) if name in members), None):
         take_out = hint("reset", machine=member)
         return f"the cluster has it as its member {member}. Take it out first: {take_out}"
+    return ""
+
+
+def backup_refusal(site: Site, machine: Machine) -> str:
+    """Nothing tells on which of the machine's disks a repository is."""
+    backup = site.backup
+    for repository in (backup.repository, derived.volumes_address(backup)) if backup else ():
+        server = derived.sftp_server(repository)
+        if server and server["host"] in (machine.name, machine.address):
+            return (
+                f"the backups are on this machine, in {repository}. Move them. If they are not on "
+                "the disk for Debian, leave `backup` out of the inventory until it is installed"
+            )
     return ""

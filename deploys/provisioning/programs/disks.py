@@ -37,6 +37,7 @@ class Disk:
     holds: tuple[str, ...] = ()  # empty: nothing was found, or only our unfinished installation
     host_name: str = ""  # of a Linux on it
     apis: tuple[str, ...] = ()  # ADDRESS:PORT of the cluster to which that Linux belongs
+    sector: int = SECTOR  # the logical one
 
     @classmethod
     def of(cls, item: dict[str, Any]) -> Disk:
@@ -57,7 +58,7 @@ def identifier(disk: Disk, disks: Sequence[Disk]) -> str:
 
 def list_all() -> list[Disk]:
     """Without their contents."""
-    columns = "PATH,TYPE,SIZE,MODEL,SERIAL,WWN,TRAN,ROTA"
+    columns = "PATH,TYPE,SIZE,MODEL,SERIAL,WWN,TRAN,ROTA,LOG-SEC"
     listed = json.loads(run("lsblk", "--json", "--bytes", "--nodeps", "-o", columns))
     links = {link.name: str(link.resolve()) for link in sorted(Path("/dev/disk/by-path").glob("*"))}
     return [
@@ -70,6 +71,7 @@ def list_all() -> list[Disk]:
             path=min((name for name in links if links[name] == item["path"]), key=len, default=""),
             transport=item["tran"] or "",
             rotates=bool(item["rota"]),
+            sector=int(item["log-sec"]),
         )
         for item in listed["blockdevices"]
         if item["type"] == "disk" and item["size"]

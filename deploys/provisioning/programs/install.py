@@ -40,6 +40,7 @@ class Job:
     key: str  # public
     files: dict[str, str]
     network: dict[str, str]  # unless the machine has brought its own files
+    first_address: str | None = None  # of the system that is replaced
 
 
 def main(arguments: list[str]) -> None:

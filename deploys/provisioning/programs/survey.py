@@ -59,7 +59,7 @@ def main(arguments: list[str]) -> None:
         ecc=any(EDAC.glob("mc[0-9]*")),
         uefi=Path("/sys/firmware/efi").is_dir(),
         dns=tuple(" ".join(dns).split()),
-        running=tuple(sorted({api for disk in found for api in disk.apis if _answers(api)})),
+        running=tuple(sorted({api for disk in found for api in disk.apis if answers(api)})),
         address_taken=any(map(_is_taken, arguments)),
     )
     print(json.dumps(asdict(hardware)))
@@ -82,7 +82,7 @@ def read_links() -> tuple[Link, ...]:
     return tuple(links)
 
 
-def _answers(api: str) -> bool:
+def answers(api: str) -> bool:
     address, _, port = api.rpartition(":")
     with suppress(OSError, OverflowError):
         socket.create_connection((address, int(port)), 3).close()
