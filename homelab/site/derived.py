@@ -176,6 +176,14 @@ def volumes_address(backup: Backup) -> str:
     return backup.volumes_repository or volumes_repository(backup.repository)
 
 
+def repository_on(site: Site, machine: Machine) -> str:
+    """The first repository of the backups whose server is this machine; "" if there is none."""
+    for address in (site.backup.repository, volumes_address(site.backup)) if site.backup else ():
+        if (server := sftp_server(address)) and server["host"] in (machine.name, machine.address):
+            return address
+    return ""
+
+
 def volumes_key(backup: Backup) -> str | None:
     """The SSH key that every node gets for it."""
     return backup.volumes_ssh_key if backup.volumes_repository else backup.ssh_key

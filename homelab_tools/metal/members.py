@@ -46,12 +46,9 @@ def refusal(machine: Machine, names: Collection[str], members: Collection[str]) 
 
 def backup_refusal(site: Site, machine: Machine) -> str:
     """Nothing tells on which of the machine's disks a repository is."""
-    backup = site.backup
-    for repository in (backup.repository, derived.volumes_address(backup)) if backup else ():
-        server = derived.sftp_server(repository)
-        if server and server["host"] in (machine.name, machine.address):
-            return (
-                f"the backups are on this machine, in {repository}. Move them. If they are not on "
-                "the disk for Debian, leave `backup` out of the inventory until it is installed"
-            )
+    if repository := derived.repository_on(site, machine):
+        return (
+            f"the backups are on this machine, in {repository}. Move them. If they are not on "
+            "the disk for Debian, leave `backup` out of the inventory until it is installed"
+        )
     return ""

@@ -34,7 +34,7 @@ def check_volumes(
         claims = [*map(saved_as, reading.folders(name))] if name in reachable else []
         for folder in reading.left_out(name) if name in reachable else ():
             logger.warning(f"{name}: the backup LEAVES OUT {folder}")
-        if _keeps_backups(run, machine):
+        if derived.repository_on(run.site, machine):
             logger.warning(f"{name}: THE BACKUPS ARE ON THIS MACHINE; do not erase its disk")
             if claims and not allowed and len(leaving) == 1:
                 raise DeployError(
@@ -61,13 +61,6 @@ def check_volumes(
             f"Or, if this data may be lost, add: --data without_backup={_target(run)}"
         )
     return frozenset(to_save)
-
-
-def _keeps_backups(run: Run, machine: Machine) -> bool:
-    backup = run.site.backup
-    addresses = (backup.repository, derived.volumes_address(backup)) if backup else ()
-    servers = filter(None, map(derived.sftp_server, addresses))
-    return any(server["host"] in (machine.name, machine.address) for server in servers)
 
 
 def _target(run: Run) -> str:
