@@ -5,16 +5,16 @@
 # systemd also runs this after keepalived has died; then MAINPID is not set: systemd.service(5).
 : "${vip?}" "${interface?}" "${peers?}" "${resigned?}" "${died?}"
 [ "$peers" -gt 0 ] || exit 0 # the connections go on when keepalived is back
-takeover=$died
 if [ -n "${MAINPID:-}" ] && kill "$MAINPID"; then
 	# It gives up the address at once, but ends a second later: vrrp_daemon.c, vrrp_terminate_phase1.
-	takeover=$resigned
 	for _ in $(seq 50); do
 		[ -n "$(ip -4 -o address show to "$vip")" ] || break
 		sleep 0.02
 	done
 fi
-ip -4 address delete "$vip/32" dev "$interface" 2>/dev/null
+# If only its main process has died, the other one has resigned.
+takeover=$resigned
+! ip -4 address delete "$vip/32" dev "$interface" 2>/dev/null || takeover=$died
 [ -n "$(ss -Htn src "$vip")" ] || exit 0
 sleep "$takeover" # the clients connect again at once, and must find the new holder
 
