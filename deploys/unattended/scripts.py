@@ -34,6 +34,10 @@ def of_machine(site: Site, machine: Machine) -> dict[str, str]:
         "list broken packages": BROKEN,
         "list replaced services": shell.script("facts/host/replaced.sh"),
         "reasons to reboot": reboot_reasons(),
+        "list running backups": (
+            f"for job in {' '.join(backups)}; do "
+            '[ "$(systemctl show -P SubState "$job")" != start ] || echo "$job"; done'
+        ),
         "pause backups": jobs_script("pause", backups),
         "hand over": _hand_over(site, machine),
         "install updates": _within(LIMIT_S, updates_script()),

@@ -97,25 +97,47 @@ def wait_for_turn(settings: Settings) -> None:
     reason = "now is outside of it"
     if settings.is_open(datetime.now()):
         mark(settings.begun)
-        write(settings, state=ASKS, reason="")
         say("waits for its turn")
-        reason = f"{settings.usher} gave no turn; there: journalctl -u homelab-updates-turns"
-        while settings.is_open(datetime.now()):
-            time.sleep(PACE_S)
-            try:
-                request = read(settings)
-            except Failure:  # another machine has its turn, and may be the only control plane
-                continue
-            if request.get("state") == GO:
-                return
-            if request.get("state") == REFUSED:
-                withdraw(settings)
-                raise Failure(request.get("reason", "refused"), NO_RETRY)
-            if request.get("reason", "") not in ("", reason):
-                say(reason := request["reason"])
+        state, reason = await_answer(settings)
+        if state == GO:
+            return
         withdraw(settings)
+        if state == REFUSED:
+            raise Failure(reason, NO_RETRY)
     text = f"not updated in the window {settings.window}: {reason}\n`homelab patch` updates at once"
     raise Failure(text, NO_RETRY)
+
+
+def await_answer(settings: Settings) -> tuple[str, str]:
+    """GO or REFUSED, or IDLE at the end of the window; and the last reason."""
+    silence = f"{settings.usher} gave no turn; there: journalctl -u homelab-updates-turns"
+    last = silence
+    while True:
+        with suppress(Failure):  # another machine has its turn, and may be the only control plane
+            state, reason = ask(settings)
+            if state in (GO, REFUSED):
+                return state, reason or "refused"
+            if reason not in ("", last):
+                say(reason)
+            last = reason or silence
+        if not settings.is_open(datetime.now()):
+            return IDLE, last
+        time.sleep(PACE_S)
+
+
+def ask(settings: Settings) -> tuple[str, str]:
+    """The request's state and reason. It is taken back while a backup runs here: the pods of local
+    volumes can't move, and would be away until that has ended."""
+    request = read(settings)
+    state = request.get("state", IDLE)
+    if state != REFUSED and (backups := step(settings, "list running backups").split()):
+        if state != IDLE:
+            write(settings, state=IDLE, reason="")
+        return IDLE, f"its backup {', '.join(backups)} runs"
+    if state == IDLE:
+        write(settings, state=ASKS, reason="")
+        return ASKS, ""
+    return state, request.get("reason", "")
 
 
 def use_turn(settings: Settings) -> None:

@@ -15,6 +15,7 @@ from deploys.unattended.documents import AUTHORITY, REMAINS, objects, settings, 
 from deploys.unattended.jobs import HEADER, UPDATES, command
 from deploys.unattended.operations import remove_script
 from homelab.documents.job import UNITS
+from homelab.site import Backup
 from homelab.site.weekly import DAYS
 from tests.unit.deploys.test_deploys_layers import run_of
 from tests.unit.documents.document_sites import READER, lab, rack, tool
@@ -162,3 +163,12 @@ def test_a_package_that_stays_broken_is_named(debian):
     said = debian.sh(STEPS["finish dpkg"])
     assert said.code == 1
     assert said.err.endswith("half installed: tea. Repair this; dpkg --audit says more\n")
+
+
+def test_only_a_backup_at_work_is_listed(machine):
+    site = LAB.replace(backup=Backup(repository="s3:x", volumes=True))
+    states = "case $* in *volumes) echo start ;; *backup) echo auto-restart ;; *) echo dead ;; esac"
+    machine.program("systemctl", f"#!/bin/sh\n{states}")
+    listing = "list running backups"
+    assert machine.does(settings(site, site.machines[0]).steps[listing]) == "homelab-volumes\n"
+    assert machine.does(STEPS[listing]) == ""

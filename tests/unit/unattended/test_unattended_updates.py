@@ -169,3 +169,24 @@ def test_a_balancer_leaves_its_failure_in_its_request_until_a_success(tmp_path, 
 def test_programs_of_the_deploy_are_not_replaced(world, monkeypatch):
     monkeypatch.setattr(updates, "step", lambda *_: "Inst kubelet:amd64 [1] (2)\n")
     assert "apt would change kubelet" in str(failure(world))
+
+
+def test_it_asks_for_no_drain_while_its_backup_runs(world):
+    """The backup begins before the request, during it, and just after the turn was given."""
+    states, script = [], iter([True, False, True, False, GO, False, GO])
+
+    def meanwhile():
+        states.append(world.state("x2"))
+        event = next(script)
+        if event == GO:
+            world.write("x2", state=GO)
+        world.backing_up = {"x2"} if event and len(states) < 7 else set()
+
+    world.backing_up, world.meanwhile = {"x2"}, meanwhile
+    until_reboot(world)
+    assert states == [IDLE, IDLE, ASKS, IDLE, ASKS, IDLE, ASKS]
+
+
+def test_a_backup_that_outlasts_the_window_is_the_reason(world):
+    world.backing_up, world.meanwhile = {"x2"}, lambda: setattr(world, "is_open", False)
+    assert "05:00: its backup homelab-volumes runs\n" in str(failure(world))

@@ -28,7 +28,7 @@ class World:
         self.requests = {name: {} for name in NAMES}
         self.versions, self.lease, self.cordoned = dict.fromkeys(NAMES, 1), None, set()
         self.pending, self.needs_reboot, self.unproven = set(), set(), set()
-        self.is_open, self.meanwhile = True, lambda: None
+        self.is_open, self.meanwhile, self.backing_up = True, lambda: None, set()
         for module in (programs, updates, turns):
             monkeypatch.setattr(module, "run", self.run)
         monkeypatch.setattr(programs.time, "sleep", lambda _: self.meanwhile())
@@ -99,6 +99,8 @@ class World:
 
     def sh(self, _, script, stdin):
         name, step = script.split(":")
+        if step == "list running backups":
+            return "homelab-volumes\n" * (name in self.backing_up)
         self.log.append(step)
         verb, _, target = step.partition(" ")
         if step in DISRUPTIVE or verb in ("drain", "uncordon") or step == "serve again":
