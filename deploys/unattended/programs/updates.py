@@ -32,6 +32,7 @@ from . import (
 
 REBOOT_S = 900  # kubelet and services that hang delay it
 LOCK_S = 10  # too short for a deploy to come and go between the drain and the updates
+AT_ONCE = ("--retry", "0", "--max-time", "5")  # for curl: a shutdown waits for it
 LOCKED = "a deploy or the renewal of certificates runs"
 
 
@@ -98,7 +99,15 @@ def wait_for_turn(settings: Settings) -> None:
     if settings.is_open(datetime.now()):
         mark(settings.begun)
         say("waits for its turn")
-        state, reason = await_answer(settings)
+        signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped before its turn"))
+        try:
+            state, reason = await_answer(settings)
+        except SystemExit:  # else its node would be drained for a turn that nothing uses or ends
+            with suppress(Failure):
+                write(settings, *AT_ONCE, state=IDLE, reason="")
+            raise
+        finally:
+            signal.signal(signal.SIGTERM, signal.SIG_DFL)
         if state == GO:
             return
         withdraw(settings)
@@ -201,9 +210,9 @@ def read(settings: Settings) -> dict[str, str]:
     return found
 
 
-def write(settings: Settings, **data: str) -> None:
+def write(settings: Settings, *options: str, **data: str) -> None:
     patch = ("-X", "PATCH", "-H", "Content-Type: application/merge-patch+json")
-    _ask(settings, *patch, "--data-binary", json.dumps({"data": data}))
+    _ask(settings, *options, *patch, "--data-binary", json.dumps({"data": data}))
 
 
 def _ask(settings: Settings, *words: str) -> str:

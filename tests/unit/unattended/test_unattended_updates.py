@@ -1,6 +1,7 @@
 """A machine's own program: it interrupts the machine only in its turn, and converges."""
 
 import json
+import signal
 from contextlib import suppress
 from pathlib import Path
 
@@ -190,3 +191,26 @@ def test_it_asks_for_no_drain_while_its_backup_runs(world):
 def test_a_backup_that_outlasts_the_window_is_the_reason(world):
     world.backing_up, world.meanwhile = {"x2"}, lambda: setattr(world, "is_open", False)
     assert "05:00: its backup homelab-volumes runs\n" in str(failure(world))
+
+
+def test_a_service_that_is_stopped_takes_its_request_back(world):
+    def terminate():
+        if not callable(handler := world.handlers.get(signal.SIGTERM)):
+            raise Killed
+        handler(signal.SIGTERM, None)
+
+    world.meanwhile = terminate
+    with pytest.raises((SystemExit, Killed)):
+        updates.main(world.settings["x2"])
+    assert world.state("x2") == IDLE
+    assert Path(world.settings["x2"].begun).exists()  # after a reboot it asks again
+
+
+def test_a_service_that_is_stopped_in_its_turn_keeps_it(world, monkeypatch):
+    def use_turn(_):
+        assert world.handlers[signal.SIGTERM] == signal.SIG_DFL
+        raise Killed
+
+    monkeypatch.setattr(updates, "use_turn", use_turn)
+    until_reboot(world)
+    assert world.state("x2") == GO

@@ -34,7 +34,8 @@ class World:
         monkeypatch.setattr(programs.time, "sleep", lambda _: self.meanwhile())
         monkeypatch.setattr(programs.Settings, "is_open", lambda *_: self.is_open)
         monkeypatch.setattr(updates, "LOCK_S", 0)
-        monkeypatch.setattr(updates.signal, "signal", lambda *_: None)
+        self.handlers = {}
+        monkeypatch.setattr(updates.signal, "signal", self.handlers.__setitem__)
         self.settings = {machine.name: self._settings(machine) for machine in SITE.machines}
 
     def _settings(self, machine):
