@@ -112,6 +112,7 @@ def settings(site: Site, machine: Machine) -> Settings:
         not_from_apt=NOT_FROM_APT,
         lock=lock.FILE,
         begun=BEGUN,
+        used=f"{FOLDER}/used",
         rebooted=f"{FOLDER}/rebooted",
         rebooting=f"/run/{UPDATES}.rebooting",
     )

@@ -49,6 +49,7 @@ class Settings:
     not_from_apt: Sequence[str]
     lock: str  # a deploy's
     begun: str  # this file exists from before a request until after its end
+    used: str  # this one from before the turn's first step
     rebooted: str  # and this one from before the reboot
     rebooting: str  # and this one, in /run, only until the reboot
 

@@ -49,7 +49,8 @@ def main(settings: Settings) -> None:
 
 def update(settings: Settings) -> None:
     # A restore of the cluster can bring a request back, of which the machine knows nothing.
-    if Path(settings.begun).exists() or read(settings).get("state", IDLE) != IDLE:
+    state = GO if Path(settings.used).exists() else read(settings).get("state", IDLE)
+    if state == GO:
         rebooted = Path(settings.rebooted).exists()
         with deploy_lock(settings, 6 * LOCK_S) as held:
             if not held:
@@ -60,6 +61,8 @@ def update(settings: Settings) -> None:
             if reasons := step(settings, "reasons to reboot").strip():
                 raise Failure(f"a reboot is still due after the reboot: {reasons}", NO_RETRY)
             return
+    elif state != IDLE or Path(settings.begun).exists():
+        withdraw(settings)  # without the lock: a deploy that has rebooted the machine needs it back
     if not (due := what_is_due(settings)):
         say("nothing to do")
         return
@@ -152,6 +155,7 @@ def ask(settings: Settings) -> tuple[str, str]:
 def use_turn(settings: Settings) -> None:
     """It does not return if the machine reboots."""
     say("has the turn")
+    mark(settings.used)
     step(settings, "pause backups")
     step(settings, "hand over")
     say("installs the updates")
@@ -191,7 +195,7 @@ def end_turn(settings: Settings) -> None:
 
 def withdraw(settings: Settings) -> None:
     write(settings, state=IDLE, reason="")
-    for file in (settings.rebooted, settings.begun):
+    for file in (settings.rebooted, settings.used, settings.begun):
         Path(file).unlink(missing_ok=True)
 
 

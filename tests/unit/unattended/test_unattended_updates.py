@@ -214,3 +214,22 @@ def test_a_service_that_is_stopped_in_its_turn_keeps_it(world, monkeypatch):
     monkeypatch.setattr(updates, "use_turn", use_turn)
     until_reboot(world)
     assert world.state("x2") == GO
+
+
+@pytest.mark.parametrize("state", [ASKS, IDLE])
+def test_a_machine_that_only_waited_needs_no_lock_after_its_boot(world, state):
+    """`homelab patch` has updated and rebooted it, and takes its lock again."""
+    own = world.settings["x1"]
+    Path(own.begun).touch()
+    world.write("x1", state=state)
+    with deploy_lock(own, 0):
+        updates.main(own)
+    assert "gate" not in world.log
+    assert (world.state("x1"), Path(own.begun).exists()) == (IDLE, False)
+
+
+def test_an_interrupted_machine_passes_its_gate_whatever_its_request_says(world):
+    until_reboot(world)
+    world.write("x2", state=IDLE)  # by a restore of the cluster
+    updates.main(world.settings["x2"])
+    assert world.unproven == set()

@@ -42,7 +42,8 @@ class World:
         real, own = settings(SITE, machine), self.folder / machine.name
         own.mkdir(parents=True)
         (own / "lock").touch()
-        files = {name: str(own / name) for name in ("lock", "begun", "rebooted", "rebooting")}
+        names = ("lock", "begun", "used", "rebooted", "rebooting")
+        files = {name: str(own / name) for name in names}
         steps = {name: f"{machine.name}:{name}" for name in real.steps}
         commands = {"request": ("curl", machine.name), "kubectl": ("kubectl",)}
         return replace(real, steps=steps, minutes=WEEK, **commands, **files)
