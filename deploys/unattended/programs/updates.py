@@ -187,7 +187,13 @@ def await_reboot(settings: Settings) -> None:
 
 def end_turn(settings: Settings) -> None:
     """A machine that does not work keeps the turn, so that the next one stays as it is."""
-    for name in ("serve again", "resume backups", "finish dpkg", "gate"):
+    try:
+        step(settings, "serve again")  # first, because dpkg may stay broken
+        again: tuple[str, ...] = ()
+    except Failure as failure:  # keepalived or one of its libraries may be half installed
+        say(str(failure))
+        again = ("serve again",)
+    for name in ("resume backups", "finish dpkg", *again, "gate"):
         step(settings, name)
     withdraw(settings)
     say("works, and has ended its turn")

@@ -233,3 +233,17 @@ def test_an_interrupted_machine_passes_its_gate_whatever_its_request_says(world)
     world.write("x2", state=IDLE)  # by a restore of the cluster
     updates.main(world.settings["x2"])
     assert world.unproven == set()
+
+
+def test_dpkg_is_finished_also_if_keepalived_needs_that_to_start(world, monkeypatch):
+    until_reboot(world)
+    world.failing, real = {"serve again"}, world.sh
+
+    def sh(*words, stdin):
+        if words[-1] == "x2:finish dpkg":
+            world.failing = set()
+        return real(*words, stdin=stdin)
+
+    monkeypatch.setattr(world, "sh", sh)
+    updates.main(world.settings["x2"])
+    assert (world.log[-4:-1], world.state("x2")) == (["finish dpkg", "serve again", "gate"], IDLE)
