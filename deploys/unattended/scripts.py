@@ -8,6 +8,7 @@ from deploys.backup import timers
 from deploys.certificates.layers import maintenance_turn
 from deploys.host.operations.jobs import jobs_script
 from deploys.host.operations.patch import LIMIT_S, updates_script
+from deploys.unattended.programs import NO_RETRY
 from facts.host.apt import REQUIRED
 from homelab import shell
 from homelab.site import derived
@@ -113,7 +114,8 @@ def _hand_over(site: Site, machine: Machine) -> str:
         lines = [step_script(*guard.stop_serving())]
     if lines and machine in balancers:
         taken = [conditions.balanced_api(site)]
-        lines += ["set +eu", gate.wait_script("another machine has the VIP", taken, CHECK_S)]
+        wait = gate.wait_script("another machine has the VIP", taken, CHECK_S)
+        lines += ["set +eu", f"({wait}) || exit {NO_RETRY}"]  # each try would be an outage
     return "\n".join(lines) or ":"
 
 

@@ -76,7 +76,8 @@ def run(words: Sequence[str], what: str, stdin: str = "") -> str:
     """What the command prints. Failure, with ``what`` and the end of its errors, if it fails."""
     done = subprocess.run(words, input=stdin, capture_output=True, text=True, errors="replace")
     if done.returncode:
-        raise Failure(f"{what}: {done.stderr.strip()[-1500:] or f'exit code {done.returncode}'}")
+        why = done.stderr.strip()[-1500:] or f"exit code {done.returncode}"
+        raise Failure(f"{what}: {why}", NO_RETRY if done.returncode == NO_RETRY else 1)
     return done.stdout
 
 

@@ -11,9 +11,11 @@ import pytest
 from deploys.lists import ask, layers
 from deploys.lists.jobs import machine_jobs
 from deploys.notify.layers import notify_layer
+from deploys.unattended import scripts
 from deploys.unattended.documents import AUTHORITY, REMAINS, objects, settings, updates
 from deploys.unattended.jobs import HEADER, UPDATES, command
 from deploys.unattended.operations import remove_script
+from deploys.unattended.programs import NO_RETRY, Failure, run
 from homelab.documents.job import UNITS
 from homelab.site import Backup
 from homelab.site.weekly import DAYS
@@ -172,3 +174,20 @@ def test_only_a_backup_at_work_is_listed(machine):
     listing = "list running backups"
     assert machine.does(settings(site, site.machines[0]).steps[listing]) == "homelab-volumes\n"
     assert machine.does(STEPS[listing]) == ""
+
+
+def test_a_vip_that_no_other_machine_takes_is_not_given_up_again(machine, monkeypatch):
+    monkeypatch.setattr(scripts, "CHECK_S", 0)
+    for name in ("systemctl", "systemd-run", "socat"):
+        machine.program(name, "#!/bin/sh\n")
+    hand_over = settings(RACK, RACK.machines[-1]).steps["hand over"]
+    for status, code in (("200", 0), ("000", NO_RETRY)):
+        machine.program("curl", f"#!/bin/sh\nprintf {status}")
+        assert machine.sh(hand_over).code == code
+
+
+@pytest.mark.parametrize(("of_step", "of_job"), [(NO_RETRY, NO_RETRY), (2, 1)])
+def test_a_step_can_forbid_the_next_try(of_step, of_job):
+    with pytest.raises(Failure) as raised:
+        run(("sh", "-c", f"exit {of_step}"), "it failed")
+    assert raised.value.code == of_job
