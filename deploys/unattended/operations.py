@@ -66,17 +66,22 @@ def _grant(state: State, host: Host, machine: Machine, speaker: str) -> bool:
     return True
 
 
+def revoke_script(machine: str) -> str:
+    kinds, name = "secrets,serviceaccounts,rolebindings,roles,configmaps", object_name(machine)
+    # The token may have put a finalizer on the request, for which kubectl would wait for ever.
+    free = shlex.quote('{"metadata":{"finalizers":null}}')
+    return step_script(
+        AGAIN,
+        f"again {KUBECTL} delete {kinds} {name} --ignore-not-found --wait=false",
+        f"{KUBECTL} patch configmap {name} --type=merge -p {free} 2>/dev/null || :",
+        f"again {KUBECTL} delete leases -l {LABEL}={machine}",
+    )
+
+
 @operation()
 def revoke(machine: str) -> Generator[StringCommand, None, None]:
     """On a control plane: delete a machine's request and token, and the Lease if it holds that."""
-    kinds = "secrets,serviceaccounts,rolebindings,roles,configmaps"
-    yield StringCommand(
-        step_script(
-            AGAIN,
-            f"again {KUBECTL} delete {kinds} {object_name(machine)} --ignore-not-found",
-            f"again {KUBECTL} delete leases -l {LABEL}={machine}",
-        )
-    )
+    yield StringCommand(revoke_script(machine))
 
 
 def remove_script() -> str:

@@ -14,7 +14,7 @@ from deploys.notify.layers import notify_layer
 from deploys.unattended import scripts
 from deploys.unattended.documents import AUTHORITY, REMAINS, objects, settings, updates
 from deploys.unattended.jobs import HEADER, UPDATES, command
-from deploys.unattended.operations import remove_script
+from deploys.unattended.operations import remove_script, revoke_script
 from deploys.unattended.programs import NO_RETRY, Failure, run
 from homelab.documents.job import UNITS
 from homelab.site import Backup
@@ -191,3 +191,19 @@ def test_a_step_can_forbid_the_next_try(of_step, of_job):
     with pytest.raises(Failure) as raised:
         run(("sh", "-c", f"exit {of_step}"), "it failed")
     assert raised.value.code == of_job
+
+
+def test_a_finalizer_on_its_request_does_not_hold_up_a_machines_reset(machine):
+    """Its token may set one. kubectl then waits for the end of the deletion, without a limit."""
+    kubectl = """#!/bin/sh
+case $* in
+*delete*configmaps*--wait=false*) touch /deleted ;;
+*delete*configmaps*) kill $PPID ;;
+*'patch configmap machine-w1'*'"finalizers":null'*) [ -e /deleted ] && rm /request ;;
+*'delete leases'*) rm /lease ;;
+esac"""
+    machine.program("kubectl", kubectl)
+    for has_finalizer in (True, False):  # without one, the patch finds no object
+        machine.does("touch /lease" + " /request" * has_finalizer)
+        machine.does(revoke_script("w1"))
+        machine.does("test ! -e /lease && test ! -e /request")
