@@ -39,7 +39,7 @@ LOCKED = "a deploy or the renewal of certificates runs"
 def main(settings: Settings) -> None:
     try:
         update(settings)
-    except Failure as failure:
+    except (Failure, OSError) as failure:
         if settings.machine in settings.balancers:
             with suppress(Failure):
                 write(settings, failure=str(failure))

@@ -3,6 +3,7 @@
 import json
 import signal
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -247,3 +248,10 @@ def test_dpkg_is_finished_also_if_keepalived_needs_that_to_start(world, monkeypa
     monkeypatch.setattr(world, "sh", sh)
     updates.main(world.settings["x2"])
     assert (world.log[-4:-1], world.state("x2")) == (["finish dpkg", "serve again", "gate"], IDLE)
+
+
+def test_a_balancer_also_reports_a_file_that_it_can_not_write(tmp_path, monkeypatch):
+    world = make(tmp_path, monkeypatch, "b1")
+    with pytest.raises(FileNotFoundError):
+        updates.main(replace(world.settings["b1"], begun=str(tmp_path / "no/begun")))
+    assert "no/begun" in world.requests["b1"].get("failure", "")
