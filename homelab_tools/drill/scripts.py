@@ -58,6 +58,8 @@ def strike(site: Site, fault: Fault, machine: Machine) -> str:
     pause, resume = (f"sh -c {quote(jobs_script(v, jobs, JOB_S))}" for v in ("pause", "resume"))
     lines = [_note(f"{serve_again}\n{resume}"), f"{pause} || exit 1"]
     if fault is REBOOT:
+        # The pause holds no lock, so UNDO does not wait for it.
+        lines += [require(f"test -e {FILE}", "it was undone meanwhile")]
         lines += [_hand_over(site, machine), f"echo {REBOOTS}"]
         lines += [f"systemctl reboot || {{ echo {REFUSED}; exit 1; }}"]
     return idle + "\n".join(lines)

@@ -1,5 +1,7 @@
 """The faults' scripts in a sandbox. systemd's programs only record their calls."""
 
+import re
+
 import pytest
 
 from homelab.site import Backup, derived
@@ -102,3 +104,13 @@ def test_each_unmet_condition_is_one_line(machine):
         f"cp1: not met: {n}: it is {n}. Look there: look {n}" for n in "ac"
     ]
     assert health.parse("cp1", Reply("", "no answer")) == ["cp1: no answer"]
+
+
+def test_ctrl_c_while_a_backup_ends_prevents_the_hand_over_and_the_reboot(machine):
+    """The script goes on without its controller, and holds no lock for which UNDO would wait."""
+    machine.write("/undo", scripts.UNDO)
+    machine.program("systemctl", RECORD + '[ "$1" != show ] || sh /undo\n')
+    machine.program("etcdctl", RECORD)
+    said = strike(machine, REBOOT, "cp1")
+    assert (said.code, said.out) == (1, "")
+    assert not re.search("etcdctl|stop keepalived|reboot", machine.read("/calls"))
