@@ -10,5 +10,5 @@ spec:
   source: {path: secrets, plugin: {name: sops}}
   destination: {server: https://kubernetes.default.svc, namespace: default}
   syncPolicy:
-    automated: {prune: false, selfHeal: true}  # a Secret outlasts its file
+    automated: {selfHeal: true}  # no prune: a Secret outlasts its file
     retry: {limit: -1, refresh: true}  # it may need what another application brings
