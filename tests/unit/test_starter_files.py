@@ -9,6 +9,7 @@ import subprocess
 import pytest
 import yaml
 
+from deploys.balancer.documents.readiness import ETCD_PORT
 from homelab.artefacts import images, manifest, starter, table
 from homelab.shell import ROOT
 from homelab.site import Artefacts, Platform, load_site
@@ -73,6 +74,25 @@ def test_the_plugin_decrypts_each_secret(tmp_path):
     assert generate(tmp_path).returncode == 0
     done = generate(tmp_path, "README.md", "-a b.sops.yaml", ".c.sops.yaml")
     assert (done.returncode, done.stdout) == (0, "---\n./-a b.sops.yaml\n---\n./.c.sops.yaml\n")
+
+
+@pytest.mark.parametrize(
+    "file", sorted(starter.FOLDER.glob("*/application.yaml")), ids=lambda file: file.parent.name
+)
+def test_no_application_spells_out_a_default_that_argo_cd_removes(file):
+    """Before version 3.4, each sync writes the Application back without its `false` and its empty
+    values (SetAppOperation in util/argo/argo.go). Then the root Application is OutOfSync."""
+
+    def values(one):
+        inner = one.values() if isinstance(one, dict) else one if isinstance(one, list) else ()
+        return [one, *(value for each in inner for value in values(each))]
+
+    assert all(values(yaml.safe_load(file.read_text())["spec"]))
+
+
+def test_the_relay_asks_the_port_on_which_etcd_has_its_metrics():
+    settings = (starter.FOLDER / "grafana/etcd/machine.cfg").read_text()
+    assert re.findall(r"server etcd (\S+)", settings) == [f"127.0.0.1:{ETCD_PORT}"]
 
 
 def images_of_grafana_labs():
