@@ -3,7 +3,6 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: pyroscope
 resources:
-  # not .yaml: bundles get the images of such files, and Pyroscope is under the AGPL
   - pyroscope.yaml
   - alloy.yaml
   - clients.yaml
