@@ -5,7 +5,7 @@ metadata:
   name: friends
   labels:
     pod-security.kubernetes.io/enforce: baseline  # no pod gets rights on its machine
-    homelab/friends: "true"  # for rules.yaml; and an update of a machine deletes the pods here
+    homelab/friends: "true"  # for rules.yaml and Prometheus; and an update of a machine deletes the pods here
   annotations: {argocd.argoproj.io/sync-options: "Prune=false,Delete=false"}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -55,3 +55,13 @@ groups:
         expr: max by (namespace, pod) (max_over_time(kube_pod_container_status_waiting_reason{reason="CrashLoopBackOff"}[10m])) == 1
         for: 15m
         annotations: {summary: "{{ $labels.namespace }}/{{ $labels.pod }} crashes again and again"}
+      - alert: CertificateNotRenewed  # of cert-manager; a time of 0 is none
+        expr: >-
+          max by (namespace, name) ((certmanager_certificate_renewal_timestamp_seconds > 0) < time()
+          or certmanager_certificate_ready_status{condition="True"} == 0)
+        for: 2h  # cert-manager tries again after an hour
+        keep_firing_for: 10m  # a restart of cert-manager does not end it
+        annotations:
+          summary: >-
+            {{ $labels.namespace }}/{{ $labels.name }}: the certificate is not issued or not renewed.
+            Run: kubectl -n {{ $labels.namespace }} describe certificate {{ $labels.name }}

@@ -71,7 +71,7 @@ kind: ClusterRole
 metadata: {name: prometheus}
 rules:
   - apiGroups: [""]
-    resources: [nodes, pods, services]
+    resources: [namespaces, nodes, pods, services]
     verbs: [get, list, watch]
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]

@@ -30,8 +30,10 @@ scrape_configs:
       - {source_labels: [__meta_kubernetes_service_name], regex: kubernetes, action: keep}
   # every pod with the annotation prometheus.io/scrape: "true"
   - job_name: pods
-    kubernetes_sd_configs: [{role: pod}]
+    kubernetes_sd_configs: [{role: pod, attach_metadata: {namespace: true}}]
     relabel_configs:
+      # but no friend's: their NetworkPolicy keeps Prometheus out, so each would raise the alert NoMetrics
+      - {source_labels: [__meta_kubernetes_namespace_label_homelab_friends], regex: "true", action: drop}
       - {source_labels: [__meta_kubernetes_pod_annotation_prometheus_io_scrape], regex: "true", action: keep}
       - {source_labels: [__meta_kubernetes_pod_phase], regex: Succeeded|Failed, action: drop}
       - source_labels: [__meta_kubernetes_pod_ip, __meta_kubernetes_pod_annotation_prometheus_io_port]
