@@ -1,4 +1,7 @@
-"""Two holders of the VIP: the API answers, but no command calls the cluster healthy."""
+"""The VIP with two holders, and when its holder gives it up."""
+
+import socket
+import ssl
 
 import pytest
 
@@ -18,7 +21,27 @@ END"""
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("verb", ["stop", "kill -s KILL"])
+def test_a_waiting_client_is_told_that_the_vip_has_left(rig, verb):
+    """It sends nothing, as in a watch, so the new holder can't tell it."""
+    first, access = balancers.holder(rig), rig.access
+    plain = socket.create_connection((rig.vip, access.port), timeout=10)
+    with access.client().wrap_socket(plain, server_hostname=access.name) as line:
+        line.suppress_ragged_eofs = False
+        rig.root(first, f"systemctl {verb} keepalived")
+        try:
+            with pytest.raises((ConnectionResetError, ssl.SSLEOFError)):
+                line.recv(1)
+        finally:
+            rig.root(first, "systemctl start keepalived")
+    one = Condition("one holder", lambda: "" if len(balancers.holders(rig)) == 1 else "not one")
+    wait_for([one], SETTLED_S)
+    assert rig.root(first, "ip -o -4 address show dev lo to " + rig.vip) == ""
+
+
+@pytest.mark.long
 def test_two_holders_are_not_healthy(rig):
+    """The API answers, but no command calls the cluster healthy."""
     first = balancers.holder(rig)
     second = next(name for name in rig.control_planes if name != first)
     both = sorted((first, second))

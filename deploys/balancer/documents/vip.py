@@ -57,7 +57,7 @@ def keepalived(site: Site, machine: Machine, traits: Traits) -> Layer:
                 "/etc/systemd/system/keepalived.service.d/homelab.conf", unit(site, "vip", drop_in)
             ),
             Document(RELEASE, release(site, machine, traits), mode=0o755),
-            Document(ON_STOP, unit(site, "vip", f"\n[Service]\nExecStop=-{RELEASE}\n")),
+            Document(ON_STOP, unit(site, "vip", STOPPING)),
         ),
         # keepalived refuses a script that does not exist yet, or is in a folder like /tmp.
         # That of Debian 13 (2.3.3) also refuses /bin, which is a symbolic link.
@@ -207,6 +207,14 @@ ExecStartPost={record}
 ExecReload={record}
 # a killed keepalived can't delete the address itself
 ExecStopPost=-/bin/sh -c '/usr/sbin/ip -4 address del {vip}/32 dev {interface} 2>/dev/null'
+"""
+
+# systemd skips ExecStop if the main process was killed (its service.c, service_enter_running).
+# This file sorts before the other one, so the script still finds the address.
+STOPPING = f"""
+[Service]
+ExecStop=-{RELEASE}
+ExecStopPost=-{RELEASE}
 """
 
 ACTIVATE = f"""set -e

@@ -2,7 +2,7 @@
 # Stops keepalived, and tells the clients of this machine that their connections to the VIP are over.
 # Without the address it can't send them anything, so one that waits for an answer or watches
 # would notice it only by its own time-out: 30 s for Kubernetes' clients.
-# systemd also runs this after keepalived has died; then MAINPID is not set: systemd.service(5).
+# systemd also runs this after keepalived has ended or died; then MAINPID is not set.
 : "${vip?}" "${interface?}" "${peers?}" "${resigned?}" "${died?}"
 [ "$peers" -gt 0 ] || exit 0 # the connections go on when keepalived is back
 if [ -n "${MAINPID:-}" ] && kill "$MAINPID"; then
