@@ -34,6 +34,7 @@ if [ -n "$containerd_ran" ]; then
 	done
 	systemctl restart containerd
 fi
+systemctl try-restart crio 2>/dev/null || : # a restore may have installed another version
 unmount /var/lib/kubelet/pods/
 ! grep ' /var/lib/kubelet/pods/' /proc/mounts >&2 || {
 	echo 'can not unmount these volumes, and would delete their data; reboot, then run the same command' >&2

@@ -29,8 +29,8 @@ NO_GROUP = (
 )
 RETIRED = (
     f"! ls -m -w0 {FOLDER}/08-homelab-*.network 2>/dev/null",
-    "an undeclared interface connected the machine, and has no address any more. To use it again, "
-    "give it another address and delete its file: {}",
+    "an undeclared interface used the machine's address or port, and is no longer configured. To "
+    "use it again, give it another address or port, and delete its file: {}",
 )
 
 

@@ -6,6 +6,7 @@ import shlex
 from collections.abc import Iterator
 from ipaddress import ip_address, ip_network
 
+from deploys.networking.documents.ports import uplinks
 from deploys.preflight.view import Problem, View
 from homelab.site.derived import mac
 
@@ -32,11 +33,11 @@ def other_networks(view: View) -> Iterator[Problem]:
     survey, machine = view.survey, view.machine
     if machine.network == "foreign" or survey.has_our_network:
         return
-    ports = {survey.macs.get(mac(nic.mac)) for nic in machine.nics}
-    uplinks = {survey.addresses.get(one or "") for one in (machine.address, machine.first_address)}
+    ports = {survey.macs.get(mac(nic.mac)) for nic in uplinks(machine)}
+    own = {survey.addresses.get(one or "") for one in (machine.address, machine.first_address)}
     subnet = ip_network(view.site.network.subnet)
     for address, name in survey.addresses.items():
-        if name in uplinks or ip_address(address) in subnet or ip_address(address).is_link_local:
+        if name in own or ip_address(address) in subnet or ip_address(address).is_link_local:
             continue
         if used := sorted(part for part in _parts(survey.below, name) if part in ports):
             yield view.problem(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from deploys.networking.documents.ports import uplinks
 from deploys.provisioning.programs.disks import Disk
 from deploys.provisioning.programs.install import Job
 from deploys.provisioning.programs.survey import Link
@@ -41,8 +42,7 @@ def job(site: Site, machine: Machine, disk: Disk, port: Link, key: str) -> Job:
 def first_port(machine: Machine, links: Sequence[Link]) -> Link | None:
     """The first declared port that has a cable. One beside the bond may be in another network."""
     cabled = {link.mac: link for link in links if link.speed_mbps}
-    legs = [nic for nic in machine.nics if nic.bond]
-    macs = (derived.mac(nic.mac) for nic in legs or machine.nics)
+    macs = (derived.mac(nic.mac) for nic in uplinks(machine))
     return next((cabled[mac] for mac in macs if mac in cabled), None)
 
 

@@ -6,6 +6,7 @@ from collections.abc import Generator
 
 from pyinfra.api import StringCommand, operation
 
+from deploys.runtime import version
 from deploys.runtime.documents.cni_bridge import cni_bridge
 from deploys.runtime.documents.kubelet import kubelet
 from deploys.runtime.documents.pod_routes import pod_routes
@@ -13,6 +14,7 @@ from deploys.runtime.documents.runtime import runtime
 from homelab.artefacts import location, table
 from homelab.artefacts.artefact import Artefact
 from homelab.artefacts.fetch import LIMIT
+from homelab.site import derived
 from homelab.site.model import Machine, Site
 from operations import artefacts, conditions, gate, layer
 from operations.run import Run
@@ -56,8 +58,15 @@ def run_runtime(run: Run, machine: Machine) -> None:
         return
     traits = run.traits(machine)
     runtime_layer, unit = runtime(run.site, machine, traits), kubelet(run.site, machine, traits)
-    if run.differs(machine, runtime_layer):
+    differs = run.differs(machine, runtime_layer)
+    # A reset leaves it running. In a restore, the wipe restarts it: the old pods are still needed.
+    is_old = not run.snapshot and version.other_version(run.site, run.surveys[machine.name])
+    if differs:
         layer.apply_layer(name="Runtime: container runtime", layer=runtime_layer)
+    elif is_old:
+        service = derived.runtime_service(run.site)
+        restart_runtime(name="Runtime: restarts with the locked version", service=service)
+    if differs or is_old:
         gate.pass_gate(
             name="Runtime: gate",
             gate="runtime",

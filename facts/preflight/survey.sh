@@ -91,7 +91,7 @@ kubelet=/proc/$(systemctl show --property=MainPID --value kubelet 2>/dev/null)/e
 [ -e "$kubelet" ] || kubelet=/usr/local/bin/kubelet
 [ ! -e "$kubelet" ] || "$kubelet" --version | sed -n 's/.* v\([0-9.]*\).*/@runs kubelet \1/p'
 # The container runtime also goes on with its old program after the file was replaced.
-[ ! -s "$claim" ] || for pid in $(systemctl show --property=MainPID --value containerd crio 2>/dev/null); do
+for pid in $(systemctl show --property=MainPID --value containerd crio 2>/dev/null); do
 	[ ! -e "/proc/$pid/exe" ] || "/proc/$pid/exe" --version |
 		sed -nE '1s/^(containerd|crio) .* v?([0-9]+\.[0-9]+\.[0-9]+).*/@runtime \1 \2/p'
 done

@@ -66,3 +66,16 @@ def test_an_upgrade_is_the_only_restart(tmp_path):
 @pytest.mark.parametrize("runtime", ["containerd", "cri-o"])
 def test_the_locked_version_gets_no_turn(tmp_path, runtime):
     assert hosts(plan(tmp_path, runtime, "{0}.{1}.{2}"), "Rolling") == []
+
+
+def test_a_machine_that_was_reset_joins_with_the_locked_version(tmp_path):
+    site, found = plans.site("lab"), answers.declared(plans.site("lab"))
+    left = r"^@(claim|runs) .*\n"
+    found["w2"] = [
+        (part, re.sub(r"(@runtime \w+) .*", r"\1 1.7.0", re.sub(left, "", str(said), flags=re.M)))
+        for part, said in found["w2"]
+    ]
+    save_kubeconfig(tmp_path, site.name)
+    ran = plans.plan("lab", tmp_path, found)
+    assert ran.code == 0, ran.err
+    assert hosts(ran, "restarts with") == [["w2"]]

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from deploys.networking.documents import bonds as kernel
 from deploys.networking.documents.bonds import legs
 from deploys.networking.documents.network_managers import PATTERNS, drop_ins
-from deploys.networking.documents.ports import bonds, interface, mtu_of, names
+from deploys.networking.documents.ports import bonds, interface, mtu_of, names, uplinks
 from homelab import shell
 from homelab.documents.document import Rewrite
 from homelab.documents.traits import Traits
@@ -71,11 +71,10 @@ def _port_settings(nic: Nic) -> Iterator[str]:
 
 def take_over(site: Site, machine: Machine) -> str:
     """Shell that defines the function ``take_over``."""
-    uplinks = [nic for nic in machine.nics if nic.bond] or machine.nics
     return shell.script(
         "deploys/networking/programs/network_take_over.sh",
         managers=PATTERNS,
-        uplinks=[mac(nic.mac) for nic in uplinks],
+        uplinks=[mac(nic.mac) for nic in uplinks(machine)],
         direct="" if names(site, machine) else "yes",
         own=machine.address,
         subnet=site.network.subnet,

@@ -2,14 +2,21 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from homelab.documents.traits import Traits
-from homelab.site.model import Bond, Machine, Site
+from homelab.site.model import Bond, Machine, Nic, Site
 
 
 def bonds(site: Site, machine: Machine) -> tuple[Bond, ...]:
     """The declared bonds that have a leg on this machine."""
     used = {nic.bond for nic in machine.nics}
     return tuple(bond for bond in site.network.bonds if bond.name in used)
+
+
+def uplinks(machine: Machine) -> Sequence[Nic]:
+    """The ports that networkd configures. One beside a bond only gets offloads and Wake-on-LAN."""
+    return [nic for nic in machine.nics if nic.bond] or machine.nics
 
 
 def interface(site: Site, machine: Machine, traits: Traits) -> str:

@@ -49,6 +49,13 @@ def test_networks_that_lose_nothing(patient, machine, port, address, then):
     assert patient.problems() == []
 
 
+def test_a_declared_port_beside_the_bond_keeps_its_networks(patient, machine):
+    add(machine, "eno1", "10.20.0.5")
+    nics = (OWN.nics[0].replace(bond=None), *OWN.nics[1:])
+    patient.site = rack().replace(machines=(OWN.replace(nics=nics),))
+    assert patient.problems() == []
+
+
 def test_a_first_address_in_another_subnet(patient, machine):
     add(machine, "eno1", "10.20.0.5")
     patient.site = rack().replace(machines=(OWN.replace(first_address="10.20.0.5"),))
