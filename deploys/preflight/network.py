@@ -18,7 +18,9 @@ LEAVE_DNS = {
 
 def name_servers(view: View) -> Iterator[Problem]:
     """Else pods get other name servers than the declared ones, and each deploy starts a trial."""
-    for name in () if view.machine.network == "foreign" else view.survey.writes_dns:
+    if view.machine.network == "foreign":
+        return
+    for name in sorted(LEAVE_DNS.keys() & view.survey.writes_dns):
         yield view.problem(
             "name servers",
             f"{name} would replace the deploy's /etc/resolv.conf",
@@ -35,9 +37,8 @@ def other_networks(view: View) -> Iterator[Problem]:
         return
     ports = {survey.macs.get(mac(nic.mac)) for nic in uplinks(machine)}
     own = {survey.addresses.get(one or "") for one in (machine.address, machine.first_address)}
-    subnet = ip_network(view.site.network.subnet)
     for address, name in survey.addresses.items():
-        if name in own or ip_address(address) in subnet or ip_address(address).is_link_local:
+        if name in own or not _is_of_another_network(view, address):
             continue
         if used := sorted(part for part in _parts(survey.below, name) if part in ports):
             yield view.problem(
@@ -49,6 +50,14 @@ def other_networks(view: View) -> Iterator[Problem]:
                     f"ip -4 address flush dev {shlex.quote(name)}",
                 ),
             )
+
+
+def _is_of_another_network(view: View, address: str) -> bool:
+    try:
+        one = ip_address(address)
+    except ValueError:  # a machine may print anything
+        return False
+    return not one.is_link_local and one not in ip_network(view.site.network.subnet)
 
 
 def _parts(below: dict[str, list[str]], name: str) -> set[str]:

@@ -24,8 +24,11 @@ def roll_machine(run: Run, machine: Machine) -> None:
     """Apply the changed layers of one machine. Its pods keep running, or move away if a new
     runtime would end them."""
     changed, is_old = _changed_layers(run, machine), _has_old_runtime(run, machine)
-    evict = is_old and version.ends_pods(run.site, run.surveys[machine.name])
-    with turn(run, machine, "CRI-O" if evict else "Rolling", evict=evict):
+    if is_old and version.ends_pods(run.site, run.surveys[machine.name]):
+        its_turn = turn(run, machine, "CRI-O", evict=True)
+    else:
+        its_turn = turn(run, machine, "Rolling")
+    with its_turn:
         if is_old and "runtime" not in (item.name for item in changed):  # that layer restarts it
             node.restart_runtime(
                 name=f"Rolling: {machine.name}, {run.site.kubernetes.runtime} restarts with "

@@ -31,6 +31,7 @@ def network_trial(site: Site, machine: Machine) -> Layer:
 
 
 UNIT_NAME = "homelab-network-boot.service"
+MANAGERS = "networking.service NetworkManager.service dhcpcd.service connman.service"
 # It runs before any network manager reads its files.
 UNIT = f"""
 [Unit]
@@ -40,8 +41,7 @@ RequiresMountsFor=/var/lib/homelab
 ConditionPathExists=/var/lib/homelab/network/trial
 After=local-fs.target
 Wants=network-pre.target
-Before=network-pre.target systemd-networkd.service networking.service NetworkManager.service
-Before=dhcpcd.service connman.service
+Before=network-pre.target systemd-networkd.service {MANAGERS}
 
 [Service]
 Type=oneshot

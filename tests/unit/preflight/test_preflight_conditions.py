@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from deploys.kubeadm.documents.fixed_settings import fixed_settings
-from deploys.preflight import comparisons, conditions, software, sources, upgrade
+from deploys.preflight import comparisons, conditions, network, software, sources, upgrade
 from deploys.preflight.conditions import CONDITIONS, problems
 from deploys.preflight.pod_network import pod_network
 from facts.preflight.listeners import Listener
@@ -212,6 +212,8 @@ def test_every_condition_has_a_case() -> None:
     tested = {case.by for case in CASES} | {
         comparisons.identity,
         comparisons.encryption,  # test_preflight_comparisons.py tests these two
+        network.name_servers,
+        network.other_networks,  # test_preflight_network.py
         upgrade.kubernetes,
         upgrade.etcd,
         upgrade.apis,

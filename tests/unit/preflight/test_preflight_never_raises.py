@@ -76,6 +76,7 @@ values: dict[str, st.SearchStrategy[Any]] = {
     "list[str]": st.lists(WORDS, max_size=2),
     "list[str] | None": st.none() | st.lists(WORDS, max_size=2),
     "dict[str, str]": st.dictionaries(WORDS, WORDS, max_size=2),
+    "dict[str, list[str]]": st.dictionaries(WORDS, st.lists(WORDS, max_size=2), max_size=2),
     "dict[str, int]": st.dictionaries(WORDS, st.integers(), max_size=2),
 }
 

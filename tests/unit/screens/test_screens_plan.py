@@ -47,7 +47,7 @@ def test_the_summary_does_not_grow_with_the_machines():
 
 
 def test_every_turn_is_described_and_every_described_step_exists():
-    assert set(re.findall(r'with turn\(\s*run, machine, "(.+?)"', SOURCE)) == set(table.TURNS)
+    assert set(re.findall(r'\bturn\(\s*run, machine, "(.+?)"', SOURCE)) == set(table.TURNS)
     names = [*table.OF_MEMBERS, *table.LASTING, *(turn.stage for turn in table.TURNS.values())]
     source = SOURCE.replace("Pod network: {title}", "Pod network: Cilium")
     assert [name for name in names if name not in source] == []
