@@ -30,7 +30,8 @@ FORMAT = "homelab-backups/1"
 def save_cluster(site: Site, pin: bool) -> bool:
     """Returns whether it has worked, as the next two do."""
     etcdctl = local_etcdctl(seconds=15)
-    or_full = f"{{ {etcdctl} endpoint health || {etcdctl} alarm list | grep NOSPACE; }}"
+    no_space = """grep '"alarm":1[,}]'"""  # in JSON, an alarm is its number: ALARMS of the fact
+    or_full = f"{{ {etcdctl} endpoint health || {etcdctl} alarm list | {no_space}; }}"
     healthy = require(or_full, "its etcd is not healthy")
     login, _ = first_plane(site, "make a backup", _installed() + healthy)
     if pin:
