@@ -18,3 +18,5 @@ ROOT_APPLICATION = "platform"
 ARGO_CD_NAMESPACE = "argocd"
 ETCD_PKI = "/etc/kubernetes/pki/etcd"
 KUBEADM_CONFIG = "/etc/kubernetes/homelab/kubeadm.yaml"
+NETWORKD_DROP_IN = "/etc/systemd/networkd.conf.d/homelab.conf"
+FRIENDS = "homelab/friends=true"  # selects the namespaces whose pods a drain deletes

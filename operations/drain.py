@@ -17,7 +17,7 @@ from pyinfra import inventory, logger
 from pyinfra.api import FunctionCommand, StringCommand, operation
 
 from facts.kubernetes.nodes import DEPLOY
-from homelab import shell
+from homelab import paths, shell
 from operations.kubeadm import KUBECTL, OWN_KUBECTL
 from operations.step import AGAIN, step_script
 
@@ -50,6 +50,7 @@ def drain_script(node: str, others: Sequence[str], seconds: int, undo: Sequence[
         node=node,
         others=[f"node/{name}" for name in others],
         seconds=seconds,
+        shared=paths.FRIENDS,
         cordon=cordon_script(node),
         undo="\n".join([uncordon_script(node), *undo]),
     )

@@ -2,7 +2,7 @@
 # Evicts the pods of `node` to the `others`, which must be Ready. If that is not possible within
 # `seconds`, it runs `undo` and fails with the names of the pods and of the disruption budgets that
 # allow no eviction.
-: "${kubectl?}" "${node?}" "${others?}" "${seconds?}" "${cordon?}" "${undo?}"
+: "${kubectl?}" "${node?}" "${others?}" "${seconds?}" "${cordon?}" "${undo?}" "${shared?}"
 set -eu
 refuse() { # REASON…
 	(eval "$undo") || : # all of it, also if the API does not answer
@@ -13,7 +13,7 @@ refuse() { # REASON…
 output=$($kubectl wait --for=condition=Ready --timeout="${seconds}s" $others 2>&1) || refuse "$output"
 output=$(eval "$cordon" 2>&1) || refuse "$output"
 # Neither a friend's pod without a controller nor a friend's budget may stop it: docs/login.md.
-friends=$($kubectl get namespaces -l homelab/friends=true -o name) || refuse 'the API does not answer'
+friends=$($kubectl get namespaces -l "$shared" -o name) || refuse 'the API does not answer'
 for namespace in $friends; do
 	output=$($kubectl -n "${namespace#*/}" delete pods --field-selector="spec.nodeName=$node" \
 		--ignore-not-found --grace-period=30 --timeout="${seconds}s" 2>&1) || refuse "$output"

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
+from urllib.parse import quote
 
 from pyinfra.api.facts import FactBase
 
@@ -14,11 +15,13 @@ from facts.kubernetes.kubectl import ADMIN
 from facts.questions import answers
 from facts.record import Reading, Record, mark_unread, parse_output
 from facts.runtime.images import full_id
+from homelab.paths import FRIENDS
 
 WORKLOADS = {"DaemonSet": "apps", "Deployment": "apps", "StatefulSet": "apps", "Job": "batch"}
 PATHS = {
     "pods": "/api/v1/pods?limit=250",
     **{kind: f"/apis/{group}/v1/{kind.lower()}s?limit=250" for kind, group in WORKLOADS.items()},
+    "friends": f"/api/v1/namespaces?labelSelector={quote(FRIENDS)}",
 }
 SHARED = ("hostNetwork", "hostPID", "hostIPC")
 # Capabilities that the baseline of Kubernetes' Pod Security Standards allows a container to add:
@@ -56,10 +59,12 @@ class Pod(Record):
 
 @dataclass(frozen=True)
 class PodList(Reading):
-    """``owners``: those of the workloads that have one, "Job/shop/mail-1" -> "CronJob/mail"."""
+    """``owners``: those of the workloads that have one, "Job/shop/mail-1" -> "CronJob/mail".
+    ``friends``: the namespaces whose pods a drain deletes."""
 
     pods: tuple[Pod, ...] | None = None
     owners: Mapping[str, str] | None = None
+    friends: tuple[str, ...] | None = None
 
 
 def parse(output: list[str]) -> PodList:
@@ -72,7 +77,7 @@ def parse(output: list[str]) -> PodList:
     items = replies["pods"].json()["items"]
     pods = tuple(_pod(item) for item in items if not _has_finished(item))
     lists = {kind: reply for kind, reply in replies.items() if kind in WORKLOADS}
-    if unread := {kind: reply.failure for kind, reply in lists.items() if reply.failure}:
+    if unread := {name: reply.failure for name, reply in replies.items() if reply.failure}:
         return PodList(pods, unread=unread)
     owners = {
         f"{kind}/{item['metadata']['namespace']}/{item['metadata']['name']}": owner
@@ -80,7 +85,8 @@ def parse(output: list[str]) -> PodList:
         for item in reply.json()["items"]
         if (owner := api.owner(item))
     }
-    return PodList(pods, owners)
+    friends = replies["friends"].json()["items"] if "friends" in replies else ()
+    return PodList(pods, owners, tuple(item["metadata"]["name"] for item in friends))
 
 
 def _has_finished(item: Mapping[str, Any]) -> bool:

@@ -6,10 +6,12 @@ import json
 
 import pytest
 
+from facts.kubernetes import pods
 from facts.platform import PlatformState
 from homelab import shell
 from homelab.artefacts import starter
 from homelab.documents import keep_data
+from homelab.paths import FRIENDS
 from operations.objects import set_objects
 from tests.built.programs import lend
 from tests.unit.operations.sandbox import Sandbox, wait_until
@@ -143,11 +145,13 @@ def test_only_a_bare_pod_of_the_owner_stops_a_drain(plane):
     plane.does(f"({FRIEND} wait pod w1 --for=jsonpath={{.metadata.deletionTimestamp}} --timeout=99s"
                f" && {FRIEND} delete pod w1 --force) >/dev/null 2>&1 &")  # fmt: skip
     drain = shell.script("operations/drain.sh", kubectl="kubectl", node="w1", others=["node/w1"],
-                         seconds=60, cordon=":", undo=":")  # fmt: skip
+                         seconds=60, cordon=":", undo=":", shared=FRIENDS)  # fmt: skip
     plane.does(drain)
     assert plane.does(f"{FRIEND} get pods w1 w2 --ignore-not-found -o name") == "pod/w2\n"
     plane.does("kubectl create -f -", pod({"name": "mine"}, nodeName="w1"))
     assert "default/mine" in plane.sh(drain).err
+    read = pods.parse(plane.does(pods.Pods().command()).splitlines())
+    assert read.friends == ("friends",)  # so drift agrees with the drain
 
 
 def test_a_second_deploy_finds_the_policy_as_declared(plane):

@@ -21,13 +21,15 @@ def cluster_findings(view: View) -> Iterator[Finding]:
     """One finding for each owner, for example a Deployment, even if it has several pods.
 
     ``kubectl drain`` refuses to evict a pod without a controller, because nothing replaces it.
+    Those of friends block nothing: the toolkit deletes them first.
     """
     powers: dict[str, set[str]] = {}
     owned = ownership(view)
+    friends = view.cluster_fact(lambda facts: facts.pods.friends if facts.pods else None) or ()
     for pod in pods_of(view):
         if owned.in_git(pod.namespace, pod.owner):
             continue
-        if pod.owner == f"Pod/{pod.name}" and not pod.powers:
+        if pod.owner == f"Pod/{pod.name}" and not pod.powers and pod.namespace not in friends:
             yield Finding("pod.no-controller", CLUSTER, f"{pod.namespace}/{pod.name}",
                           "a controller that replaces it", "none", "undeclared")  # fmt: skip
         if pod.powers and not _declared(view, pod):

@@ -157,6 +157,12 @@ def test_a_pod_without_a_controller_blocks_a_drain() -> None:
     assert found(pod_area, pods=read) == [("pod.no-controller", "kube-system/web")]
 
 
+def test_a_friends_pod_blocks_no_drain_but_must_not_be_privileged() -> None:
+    running = [pod("web"), pod("root", hostPID=True)]
+    read = pods.parse(output(pods.PATHS, pods=running, friends=[named("kube-system")]))
+    assert found(pod_area, pods=read) == [("pod.privileged", "kube-system/Pod/root")]
+
+
 def webhook(policy: str = "Fail", resource: str = "pods", **more: Any) -> dict[str, Any]:
     client = {"service": {"namespace": "guard", "name": "guard"}}
     rule = {"apiGroups": [""], "operations": ["CREATE"], "resources": [resource]}
