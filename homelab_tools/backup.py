@@ -14,7 +14,7 @@ from deploys.backup import timers
 from deploys.backup.documents import command
 from deploys.backup.programs import catalogue
 from deploys.backup.programs.restic import Snapshot
-from facts.kubernetes.etcd import local_etcdctl
+from facts.kubernetes.etcd import NOSPACE, local_etcdctl
 from homelab import shell
 from homelab.documents.job import Job
 from homelab.escape import make_visible
@@ -30,7 +30,7 @@ FORMAT = "homelab-backups/1"
 def save_cluster(site: Site, pin: bool) -> bool:
     """Returns whether it has worked, as the next two do."""
     etcdctl = local_etcdctl(seconds=15)
-    no_space = """grep '"alarm":1[,}]'"""  # in JSON, an alarm is its number: ALARMS of the fact
+    no_space = f"""grep '"alarm":{NOSPACE}[,}}]'"""  # in JSON, an alarm is its number
     or_full = f"{{ {etcdctl} endpoint health || {etcdctl} alarm list | {no_space}; }}"
     healthy = require(or_full, "its etcd is not healthy")
     login, _ = first_plane(site, "make a backup", _installed() + healthy)

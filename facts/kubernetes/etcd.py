@@ -18,7 +18,8 @@ from homelab import paths
 
 PKI = paths.ETCD_PKI
 LOCAL = "https://127.0.0.1:2379"
-ALARMS = {1: "NOSPACE", 2: "CORRUPT"}  # etcdserverpb.AlarmType
+NOSPACE = 1
+ALARMS = {NOSPACE: "NOSPACE", 2: "CORRUPT"}  # etcdserverpb.AlarmType
 
 
 @dataclass(frozen=True)

@@ -9,7 +9,7 @@ from deploys.networking.documents import bonds as kernel
 from deploys.networking.documents.bonds import legs
 from deploys.networking.documents.network_managers import PATTERNS, drop_ins
 from deploys.networking.documents.ports import bonds, interface, mtu_of, names, uplinks
-from homelab import shell
+from homelab import paths, shell
 from homelab.documents.document import Rewrite
 from homelab.documents.traits import Traits
 from homelab.site import derived
@@ -17,7 +17,7 @@ from homelab.site.derived import mac
 from homelab.site.model import Machine, Nic, Site
 
 FOLDER = "/etc/systemd/network"
-DROP_IN = "/etc/systemd/networkd.conf.d/homelab.conf"
+DROP_IN = paths.NETWORKD_DROP_IN
 # ethtool -K's short names as ethtool -k shows them (ethtool.c, off_flag_def)
 ETHTOOL = {
     "rx": "rx-checksumming",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from deploys.networking.documents import network_managers
 from homelab import shell
 from homelab.documents.document import Document, Layer
 from homelab.documents.text import enable_unit, program, unit
@@ -31,7 +32,7 @@ def network_trial(site: Site, machine: Machine) -> Layer:
 
 
 UNIT_NAME = "homelab-network-boot.service"
-MANAGERS = "networking.service NetworkManager.service dhcpcd.service connman.service"
+MANAGERS = " ".join(name for name in network_managers.UNITS if "@" not in name)
 # It runs before any network manager reads its files.
 UNIT = f"""
 [Unit]

@@ -48,7 +48,7 @@ def test_too_many_machines_are_refused(planes: int, workers: int) -> None:
 def test_the_daemon_uses_only_folders_of_the_lab(paths: Paths) -> None:
     argv = Daemon(paths).argv()
     assert argv[:4] == ["nsenter", "--net=/run/netns/homelab-blue", "--", "dockerd"]
-    for option in ("data-root", "exec-root", "pidfile", "config-file"):
+    for option in ("data-root", "exec-root", "pidfile", "config-file", "containerd"):
         (word,) = (word for word in argv if word.startswith(f"--{option}="))
         assert word.partition("=")[2].startswith("/srv/labs/blue/")
     assert "--cgroup-parent=/homelab-lab-blue" in argv
