@@ -36,18 +36,17 @@ def other_networks(view: View) -> Iterator[Problem]:
     if machine.network == "foreign" or survey.has_our_network:
         return
     ports = {survey.macs.get(mac(nic.mac)) for nic in uplinks(machine)}
-    own = {survey.addresses.get(one or "") for one in (machine.address, machine.first_address)}
     for address, name in survey.addresses.items():
-        if name in own or not _is_of_another_network(view, address):
+        if address == machine.first_address or not _is_of_another_network(view, address):
             continue
-        if used := sorted(part for part in _parts(survey.below, name) if part in ports):
+        if used := sorted(part for part in {name, *_parts(survey.below, name)} if part in ports):
             yield view.problem(
                 "another network",
                 f"{name} has {address} by the declared port {used[0]}, and would lose it",
                 view.fix(
                     "Give it a port that is not declared (docs/bonding.md#other-ports), or give "
                     "it up.",
-                    f"ip -4 address flush dev {shlex.quote(name)}",
+                    f"ip -4 address flush dev {shlex.quote(name)} to {address}/32",
                 ),
             )
 

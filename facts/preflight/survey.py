@@ -17,7 +17,7 @@ from facts.preflight.listeners import Listener, listener
 from homelab import formats, shell, versions
 from homelab.documents.kept import WAY_BACK
 from homelab.documents.traits import Traits
-from homelab.paths import BRIDGE_CONFLIST
+from homelab.paths import BRIDGE_CONFLIST, NETWORKD_DROP_IN
 from homelab.site import derived
 from homelab.site.model import Machine
 
@@ -38,7 +38,7 @@ VIRTUAL = ("bond", "vlan", "bridge", "ipvlan", "openvswitch", "team")  # they bo
 CAP_SYS_RESOURCE = 24  # capabilities(7)
 
 _FUNCTIONS = shell.script("facts/preflight/sources.sh") + shell.script(
-    "facts/preflight/software.sh", kernel_options=OPTIONS
+    "facts/preflight/software.sh", kernel_options=OPTIONS, our_network=NETWORKD_DROP_IN
 )
 SCRIPT = _FUNCTIONS + shell.script(
     "facts/preflight/survey.sh",

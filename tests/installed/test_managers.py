@@ -18,6 +18,7 @@ from tests.vms.twin import MACHINE, TAKEN_BACK, TRIAL_S, apply, verdict
 
 pytestmark = pytest.mark.foundation  # each test starts where the one before has ended
 ONE_PORT = "nics=(_lab.machines[0].nics[1].replace(bond=None, offloads={'gro': False}),)"
+VLANS = "ip -o link show type vlan | cut -d' ' -f2"
 INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends </dev/null"
 NETWORK_MANAGER = f"""
 apt-get update </dev/null
@@ -37,6 +38,7 @@ cat >/etc/netplan/50-cloud-init.yaml <<END
 network:
   version: 2
   ethernets: {{{PORT}: {{}}}}
+  vlans: {{old20: {{id: 20, link: {PORT}}}}}
   bridges:
     br0:
       interfaces: [{PORT}]
@@ -63,16 +65,19 @@ def deploy(rig: Rig, address: str, nics: str = "", network: str = "") -> Run:
 
 def check_rollback(rig: Rig, interface: str, address: str, nics: str = "") -> None:
     wait_until_on(rig, interface, address)
+    vlans = rig.root(MACHINE, VLANS)
     run = deploy(rig, address, nics, "gateway='10.77.0.99'")
     assert TAKEN_BACK in run.output, run.output[-3000:]
     assert "the gateway answers" in verdict(rig)
     wait_until_on(rig, interface, address)
+    assert rig.root(MACHINE, VLANS) == vlans
 
 
 def check_change(rig: Rig, interface: str, address: str, nics: str = "") -> None:
     run = deploy(rig, address, nics)
     assert run.returncode == 0, run.output[-3000:]
     assert connection(rig) == only_on(interface, address)
+    assert rig.root(MACHINE, VLANS) == ""
     reboot(rig)
     assert connection(rig) == only_on(interface, address)
     assert not changes(deploy(rig, address, nics)).made
@@ -120,6 +125,7 @@ def test_another_manager(rig: Rig, address: str, script: str, interface: str) ->
     start = f"set -e; address={address}; {undo}; : >/etc/network/interfaces"
     rig.root(MACHINE, f"{start}\n{script}", 900)
     reboot(rig)
+    assert ("old20@" in rig.root(MACHINE, VLANS)) == (script is NETPLAN)
     check_rollback(rig, interface, address)
     check_change(rig, "bond0", address)
 

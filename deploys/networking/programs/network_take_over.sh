@@ -23,14 +23,14 @@ flush() {
 take_over() { # FOLDER NAMES: networkd's folder, and the interfaces that it creates
 	ports=$(for address in $uplinks; do port_of "$address"; done | paste -sd' ')
 	deployed=$(tar -tf "$trial/old.tar" etc/systemd/networkd.conf.d/homelab.conf 2>/dev/null) || :
-	former=$(holders to "$own")
+	former=$(holders to "$own") above=''
 	if [ -z "$deployed" ]; then
 		# only the best route: another one may be that of a rescue port
 		former="$former $(ip -4 route show default via "$gateway" | awk 'NR == 1 { print $3 }')"
 		# A bond of netplan's loses its legs, and each boot would wait two minutes for it.
-		for port in $ports; do
+		for port in $ports $2; do
 			for path in "$sys/$port"/upper_*; do
-				[ ! -e "$path" ] || former="$former ${path##*/upper_}"
+				[ ! -e "$path" ] || above="$above ${path##*/upper_}"
 			done
 		done
 	fi
@@ -76,7 +76,7 @@ take_over() { # FOLDER NAMES: networkd's folder, and the interfaces that it crea
 		[ ! -e "$sys/$name" ] || [ -z "$(holders dev "$name")" ] || flush "$name"
 	done
 	# The machine was connected by an interface that is not declared, e.g. a bridge of netplan's.
-	for name in $former; do
+	for name in $former $above; do
 		case " $ports $2 " in *" $name "*) continue ;; esac
 		[ -e "$sys/$name" ] || continue
 		file=$1/08-homelab-$name.network
@@ -84,5 +84,11 @@ take_over() { # FOLDER NAMES: networkd's folder, and the interfaces that it crea
 			'[Match]' "Name=$name" '[Link]' 'Unmanaged=yes' >"$file"
 		chmod 644 "$file"
 		flush "$name"
+	done
+	# A VLAN gets its port's frames before the bond does, and keeps its id from the declared VLAN
+	# (net/8021q/vlan.c). A port with a macvlan can't become a leg. `ip` shows both as NAME@PORT.
+	for name in $above; do
+		case " $2 " in *" $name "*) continue ;; esac
+		! ip -o link show dev "$name" 2>/dev/null | grep -qF " $name@" || ip link delete "$name"
 	done
 }

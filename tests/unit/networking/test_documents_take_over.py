@@ -78,6 +78,19 @@ def test_a_bond_that_loses_its_legs_is_not_awaited(tmp_path: Path) -> None:
     assert "Name=lan\n[Link]\nUnmanaged=yes" in (tmp_path / "08-homelab-lan.network").read_text()
 
 
+@pytest.mark.parametrize(
+    ("before", "name", "below", "stays"),
+    [(":", "old", "eno1", False), (":", "old", "bond0", False), (":", "old", "eno2", True),
+     (":", "bond0", "eno1", True), (DEPLOYED, "old", "eno1", True)],
+    ids=["on-a-leg", "on-the-bond", "on-another-port", "declared", "added-after-the-deploy"],
+)  # fmt: skip
+def test_another_managers_vlan_is_deleted(tmp_path, before, name, below, stays) -> None:
+    """Not each kernel has VLANs. A macvlan names its port in the same way."""
+    made = f"ip link add {name} link eno1 type macvlan; mkdir -p {name} {below}/upper_{name}"
+    left = after(tmp_path, BONDED, f"{before}; {made}", "ip -o link show type macvlan")
+    assert any(f" {name}@" in line for line in left) == stays
+
+
 @pytest.mark.parametrize(("before", "held"), [(":", ["taken=1"]), (DEPLOYED, ["bond0", "taken="])])
 def test_another_managers_bond_of_the_declared_name_loses_its_lease(tmp_path, before, held) -> None:
     bond = "ip link add bond0 type bridge; mkdir bond0; ip addr add 192.168.10.157/24 dev bond0"

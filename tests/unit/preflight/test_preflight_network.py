@@ -33,6 +33,14 @@ def test_another_network_on_a_declared_port(patient, machine):
     assert problem.value.startswith("br7 has 10.20.0.5 by the declared port eno1")
 
 
+def test_a_second_address_on_the_machines_own_port(patient, machine):
+    for address in (OWN.address, "10.20.0.5"):
+        machine.does(f"ip address add {address}/24 dev eno1")
+    (problem,) = patient.cure()
+    assert problem.value.startswith("eno1 has 10.20.0.5")
+    assert patient.survey().addresses[OWN.address] == "eno1"  # so the fix has not ended the login
+
+
 @pytest.mark.parametrize(
     ("port", "address", "then"),
     [
@@ -69,3 +77,12 @@ def test_tailscales_name_server(patient, machine):
     assert patient.problems() == []
     patient.site = rack()
     assert [(p.condition, p.fatal) for p in patient.cure()] == [("name servers", True)]
+
+
+def test_tailscale_that_still_leaves_the_file_to_systemd_resolved(patient, machine):
+    machine.write("/run/prefs", '{\n\t"CorpDNS": true,\n}\n')
+    machine.program("tailscale", """case $* in
+        "debug prefs") cat /run/prefs ;;
+        "set --accept-dns=false") sed -i s/true/false/ /run/prefs ;;
+    esac""")  # fmt: skip
+    assert [problem.condition for problem in patient.cure()] == ["name servers"]
