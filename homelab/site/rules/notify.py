@@ -24,6 +24,12 @@ BARE_URL = re.compile(r"""["'\u2018\u201c]?[A-Za-z]+://""")
 EXAMPLE = 'url = "https://ntfy.sh/TOPIC" (docs/messages.md)'
 # What curl takes of a value: up to the closing quote, or without quotes up to the first space.
 TAKEN = re.compile(r'"((?:[^"\\]|\\.)*)"|([^ \t]*)')
+# curl only warns of these, and sends without them.
+GUESSED = {
+    "token": 'header = "Authorization: Bearer TOKEN"',
+    **dict.fromkeys(("username", "password"), 'user = "NAME:PASSWORD"'),
+    "topic": "it at the end of the URL",
+}
 
 
 @rule
@@ -51,7 +57,8 @@ def notify(site: Site) -> Iterator[Fault]:
 
 def read_receiver(file: Path) -> str:
     """The file as curl needs it. Raises OSError, or TextFileError, which quotes no value."""
-    lines, options = read_text(file).split("\n"), {}
+    text = read_text(file)
+    lines, options = text.split("\n"), {}
     for index, line in enumerate(lines):
         if line.strip()[:1] in ("", "#", "/", "*"):  # curl's comments
             lines[index] = line if line.lstrip() == line.lstrip(" \t") else ""
@@ -70,6 +77,10 @@ def read_receiver(file: Path) -> str:
             lines[index] = f"{name} {value}"
     if not any(options.get(name) for name in ("url", "expand-url", "config", "K")):
         raise TextFileError(file, "has no URL", f"add a line such as {EXAMPLE}")
+    has_login = options.keys() & {"user", "u"} or re.search(r"(?im)^[^#\n]*authorization:", text)
+    if has_login and "://" not in options.get("url", "://") and "proto-default" not in options:
+        problem = "has a URL without a scheme, so its password would be sent unencrypted"
+        raise TextFileError(file, problem, "begin it with https://, or with http:// to allow it")
     if re.match("(?i)smtps?://", options.get("url", "")) and not options.get("mail-rcpt"):
         raise TextFileError(file, "has no recipient", 'add the line mail-rcpt = "ADDRESS"')
     return "\n".join(lines)
@@ -105,6 +116,12 @@ def _misread(name: str, value: str) -> tuple[str, str] | None:
     if name in ("user", "u") and re.match(r'\S*"' if value[:1] == '"' else r"\s+[^\s#]", rest):
         fix = r"write it in double quotes, with \" for a quote"
         return "a password with a space or a quote", fix
+    if name in ("user", "u") and value[:1] == '"' and "\\" in re.sub(r'\\[\\"]', "", taken):
+        return "a password with a backslash", r"write \\ for it"
+    if name in ("header", "H") and re.match(r"(?i)authorization:\S*\s+[^\s#]", value):
+        return "a header that ends at its first space", "write it in double quotes"
+    if name in GUESSED:
+        return f"{name}, which is no option of curl,", f"write {GUESSED[name]}"
     if name == "mail-rcpt" and re.search(r"@.*[\s,;].*@", taken):
         return "more than one address", "write a line mail-rcpt for each"
     if name in ("mail-from", "mail-rcpt") and re.search(r"\w\s*<", taken):

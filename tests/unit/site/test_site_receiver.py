@@ -27,6 +27,9 @@ def test_blanks_around_a_copied_url_are_ignored(tmp_path, line):
     [
         (f"user = me@lan:{TOKEN} efgh ijkl mnop", "a password with a space or a quote"),
         (f'-u "me@lan:{TOKEN}"efgh"', "a password with a space or a quote"),
+        (f'user = "me:{TOKEN}\\s"', "a password with a backslash"),
+        (f"header = Authorization: Bearer {TOKEN}", "a header that ends at its first space"),
+        (f"token = {TOKEN}", "token, which is no option of curl,"),
         ('mail-rcpt = "a@lan, c@lan"', "more than one address"),
         ("mail-rcpt = a@lan,c@lan", "more than one address"),
         ('mail-from = "Rack <a@lan>"', "a name before the address"),
@@ -42,8 +45,16 @@ def test_check_names_the_line_that_curl_would_misread(tmp_path, line, problem):
     "line",
     ['user = "me@lan:abcd efgh"', r'user = "me@lan:a\"b"', 'user = me@lan:a"b', "user = me:a # b c",
      'user = "me:a" # the "old" one', 'user = "me:a",', 'mail-from = "<a@lan>"', 'mail-from = ""',
-     'mail-rcpt = "a@lan" # not c@lan, <d@lan>', "mail-rcpt = a@lan # or c@lan"],
+     'mail-rcpt = "a@lan" # not c@lan, <d@lan>', "mail-rcpt = a@lan # or c@lan",
+     r'user = "me:a\\s"', r"user = me:a\s", 'header = "Authorization: Bearer a"'],
 )  # fmt: skip
 def test_lines_that_work_stay_as_they_are(tmp_path, line):
     file = write_options(tmp_path, *MAIL, line)
     assert read_receiver(file) == file.read_text()
+
+
+@pytest.mark.parametrize("login", ['user = "me:a"', 'header = "Authorization: Bearer a"'])
+def test_a_password_is_not_sent_by_http_by_default(tmp_path, login):
+    assert not list(notify(lab(notify=str(write_options(tmp_path, "url = localhost/a")))))
+    (fault,) = notify(lab(notify=str(write_options(tmp_path, "url = localhost/a", login))))
+    assert "without a scheme" in fault.problem
