@@ -72,7 +72,7 @@ def load_site(path: Path | str, ssh_key: Path | None = None) -> Site:
     """The site that the file at ``path`` declares as ``_site``, checked by all rules.
 
     ``ssh_key`` replaces the site's own key files and the file of ``notify``, which may exist only
-    on another controller.
+    on another controller. So may ``health_check``, which it removes.
     Raises SiteError with all faults; a file that does not run is one fault with its line. The
     result is cached until the file, its lock file or a HOMELAB_* variable changes.
     """
@@ -122,7 +122,7 @@ def _load(file: Path, shown: str, inputs: object, ssh_key: Path | None) -> Site:
     if ssh_key is not None and isinstance(site.machines, tuple):  # else check() reports a fault
         machines = (m.replace(ssh_key=str(ssh_key)) if isinstance(m, Machine) else m
                     for m in site.machines)  # fmt: skip
-        site = site.replace(machines=tuple(machines))
+        site = site.replace(machines=tuple(machines), health_check=None)
         for key in ("ssh_key", "volumes_ssh_key"):
             if isinstance(site.backup, model.Backup) and getattr(site.backup, key) is not None:
                 site = site.replace(backup=site.backup.replace(**{key: str(ssh_key)}))

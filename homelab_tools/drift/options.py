@@ -7,6 +7,7 @@ import os
 import re
 import shlex
 import shutil
+import sys
 from collections.abc import Sequence
 from contextlib import suppress
 from datetime import datetime
@@ -18,6 +19,7 @@ from homelab.drift.rule import Severity
 
 # The keys of forms.RENDER, whose import would slow down --help.
 FORMS = ("json", "html", "prometheus", "markdown", "junit", "sarif")
+INPUTS = (".py", ".lock", ".accepted.toml")  # an inventory and the files beside it
 
 
 def parser() -> argparse.ArgumentParser:
@@ -76,7 +78,10 @@ def _parse(parser: argparse.ArgumentParser, arguments: Sequence[str]) -> argpars
     chosen = parser.parse_args(arguments)
     chosen.mend = chosen.fix
     chosen.commands = [one for one in chosen.notify if not isinstance(one, Path)]
-    chosen.notify = next((one for one in reversed(chosen.notify) if isinstance(one, Path)), None)
+    *ignored, chosen.notify = None, *(one for one in chosen.notify if isinstance(one, Path))
+    for file in filter(None, ignored):
+        print(f"drift: --notify takes one file, so {file} gets nothing", file=sys.stderr)
+    _check_targets(parser, chosen)
     if chosen.since and not chosen.history:
         parser.error("--since needs --history FOLDER, where the runs are kept")
     if chosen.watch and chosen.fix:
@@ -86,6 +91,20 @@ def _parse(parser: argparse.ArgumentParser, arguments: Sequence[str]) -> argpars
     if chosen.timer:
         _check_timer(parser, chosen)
     return chosen
+
+
+def _check_targets(parser: argparse.ArgumentParser, chosen: argparse.Namespace) -> None:
+    """In ``--json inventory.py``, the user has meant standard output and named the inventory."""
+    inputs = (chosen.inventory, chosen.baseline, chosen.key, chosen.known_hosts, chosen.notify)
+    read = {os.path.realpath(file) for file in inputs if file}
+    for form in FORMS:
+        target = getattr(chosen, form)
+        if target == "/dev/stdout":  # it may be a link to a file
+            setattr(chosen, form, "-")
+        elif target and (os.path.realpath(target) in read or target.endswith(INPUTS)):
+            parser.error(
+                f"--{form} would overwrite {target}; name another file, or - for standard output"
+            )
 
 
 def _check_timer(parser: argparse.ArgumentParser, chosen: argparse.Namespace) -> None:

@@ -99,18 +99,18 @@ def _with_versions(site: Site, inventory: str) -> Site:
 
 def _run_once(args: Namespace, site: Site, accepted: tuple[Acceptance, ...], ask: Ask) -> int:
     """Returns the exit code: UNKNOWN also if a report could not be written to its file."""
-    args.printed = False
+    args.printed = args.unwritten = False
     try:
         report = run(args, site, accepted, ask)
         if args.fix and fix.fix(args.inventory, report):
             report = run(args, site, accepted, ask)
     except (Exception, SystemExit) as error:
         return _report_failure(args, site.name, _explain(args, error))
-    return report.exit_code
+    return UNKNOWN if args.unwritten else report.exit_code
 
 
 def _check_receiver(args: Namespace) -> None:
-    if args.notify and not args.timer:  # a timer's file may be for root only
+    if args.notify and (not args.timer or os.access(args.notify, os.R_OK)):  # it may be root's
         try:
             read_receiver(args.notify)
         except (OSError, TextFileError) as error:  # the report is still of use
@@ -205,7 +205,11 @@ def _show(args: Namespace, report: Report) -> None:
             on_stdout = args.printed = True
             _print(render(report) + "\n", sys.stdout)
         elif where:
-            _write(form, where, report)
+            try:
+                _write(form, where, report)
+            except OSError as error:  # the findings are still of use
+                print(f"drift: --{form} {where}: {error.strerror}", file=sys.stderr)
+                args.unwritten = True
     console = Console(stderr=on_stdout)
     with console.capture() as drawn:
         console.print(terminal.draw(report))
@@ -227,5 +231,9 @@ def _print(text: str, stream: IO[str]) -> None:
 def _write(form: str, file: str, report: Report) -> None:
     # node_exporter runs as another user; the file has only counts, no secrets
     mode = 0o644 if form == "prometheus" else 0o600
-    history.write_file(Path(file), RENDER[form](report).encode(), mode)
+    target, content = Path(file), RENDER[form](report).encode()
+    if target.is_char_device() or target.is_fifo():  # a rename would replace /dev/null
+        target.write_bytes(content)
+    else:
+        history.write_file(target, content, mode)
     print(f"{form}: {file}", file=sys.stderr)

@@ -47,7 +47,10 @@ def timer(args: Namespace, site: Site) -> Timer:
     seen = [REPO, folder, inventory, lock.beside(inventory), accepted, *PREFIXES]
     seen += [Path(program).absolute() for program, *_ in args.commands if "/" in program]
     if site.artefacts.source == "bundle":  # the site is invalid if the bundle does not exist
-        seen.append(Path(str(site.artefacts.base)).expanduser())
+        seen.append(bundle := Path(base := str(site.artefacts.base)).expanduser())
+        if base.startswith("~"):
+            problem = f"artefacts.base = {base!r}: the service has another home"
+            raise ValueError(f"{inventory}: {problem}; write {str(bundle)!r}")
     return Timer(
         folder=folder,
         installed=not installation.IS_CLONE,

@@ -4,6 +4,7 @@ findings."""
 from __future__ import annotations
 
 import json
+import os
 import re
 import shlex
 from collections.abc import Callable
@@ -81,7 +82,8 @@ def test_a_reader_logs_in_with_its_key(tmp_path: Path, capsys: pytest.CaptureFix
     elsewhere = "tuple(m.replace(ssh_key='/nowhere/id') for m in _rack.machines)"
     inventory.write_text(
         f"from homelab.site import load_site\n_rack = load_site({RACK!r})\n"
-        f"_site = _rack.replace(reader={READER!r}, machines={elsewhere})\n"
+        f"_site = _rack.replace(reader={READER!r}, machines={elsewhere}, "
+        "health_check='~/nowhere.sh')\n"
     )
     assert main([str(inventory), "--reader", "--key", str(key)], ask) == 0
     logins = {(d["ssh_user"], d["ssh_key"], d["_sudo"]) for d in seen.values()}
@@ -172,6 +174,44 @@ def test_a_report_that_cannot_be_written_is_one_line(
     (tmp_path / "file").write_text("")
     assert main([RACK, "--html", str(tmp_path / "file" / "x.html")], fake_ask()) == 1
     assert "Traceback" not in capsys.readouterr().err
+
+
+def test_a_report_that_cannot_be_written_loses_no_finding(tmp_path, capsys) -> None:
+    with receiving() as receiver:
+        words = ["--json", str(tmp_path / "a"), "--markdown", str(tmp_path)]
+        words += ["--notify", str(receiver.options(tmp_path))]
+        assert main([RACK, *words], fake_ask(unfinished)) == 1
+        ((_, sent),) = receiver.got
+    said = capsys.readouterr()
+    assert f"drift: --markdown {tmp_path}: Is a directory" in said.err
+    assert all("host.member" in text for text in (sent, said.out, (tmp_path / "a").read_text()))
+
+
+@pytest.mark.parametrize("name", ["site", "link", "other.py", "site.lock", "key"])
+def test_a_report_overwrites_no_input(tmp_path, monkeypatch, capsys, name) -> None:
+    monkeypatch.chdir(tmp_path)
+    for file in ("site", "key"):
+        Path(file).touch()
+    Path("link").symlink_to("site")
+    with pytest.raises(SystemExit, match="1"):
+        options(["site", "--key", "key", "--json", name])
+    assert f"--json would overwrite {name};" in capsys.readouterr().err
+
+
+def test_a_report_goes_through_a_pipe(tmp_path) -> None:
+    os.mkfifo(pipe := tmp_path / "pipe")
+    with open(os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)) as reader:  # noqa: PTH123
+        main([RACK, "--json", str(pipe)], fake_ask())
+        assert json.load(reader)["schema"] == "homelab-drift/1"
+    assert options([RACK, "--json", "/dev/stdout"]).json == "-"
+
+
+def test_a_second_receivers_file_is_not_dropped_silently(tmp_path, capsys) -> None:
+    for name in "ab":
+        (tmp_path / name).touch()
+    chosen = options([RACK, f"--notify={tmp_path}/a", f"--notify={tmp_path}/b"])
+    assert chosen.notify == tmp_path / "b"
+    assert f"{tmp_path}/a gets nothing" in capsys.readouterr().err
 
 
 def test_metrics_can_be_read_by_another_user(tmp_path: Path) -> None:

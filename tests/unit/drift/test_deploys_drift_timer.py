@@ -64,7 +64,7 @@ def test_the_units_run_drift_with_the_given_options(
     words: list[str], tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """The command in the service must have the same meaning as the user's options."""
-    (tmp_path / "notify").touch(0o600)
+    (tmp_path / "notify").write_text("http://localhost")
     more = ("--fail-on", "high", "--notify", str(tmp_path / "notify"))
     assert main([*words, *more], never) == 0
     service, wakes = (tmp_path / "units" / f"homelab-drift.{kind}" for kind in ("service", "timer"))
@@ -101,6 +101,20 @@ def test_the_service_can_read_the_bundle(
     assert main([words[0].replace("homelab", "lab"), *words[1:]], never) == 0
     text = (tmp_path / "units/homelab-drift.service").read_text()
     assert f"\nBindReadOnlyPaths=-{bundle}\n" in text
+
+
+def test_a_bundle_below_the_tilde_is_refused(words, tmp_path, monkeypatch, capsys) -> None:
+    (tmp_path / "bundle").mkdir()
+    (tmp_path / "bundle/manifest.json").touch()
+    monkeypatch.setenv("HOME", str(tmp_path))
+    inventory = tmp_path / "site.py"
+    inventory.write_text(
+        "from homelab.site import Artefacts, load_site\n"
+        f"_site = load_site({words[0]!r})\n"
+        "_site = _site.replace(artefacts=Artefacts(source='bundle', base='~/bundle'))\n"
+    )
+    assert main([str(inventory), *words[1:]], never) == 1
+    assert f"the service has another home; write '{tmp_path}/bundle'" in capsys.readouterr().err
 
 
 def test_a_path_that_the_service_cannot_read_is_refused(
