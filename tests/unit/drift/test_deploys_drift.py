@@ -184,7 +184,7 @@ def test_a_report_that_cannot_be_written_loses_no_finding(tmp_path, capsys) -> N
         ((_, sent),) = receiver.got
     said = capsys.readouterr()
     assert f"drift: --markdown {tmp_path}: Is a directory" in said.err
-    assert all("host.member" in text for text in (sent, said.out, (tmp_path / "a").read_text()))
+    assert all("finished member" in text for text in (sent, said.out, (tmp_path / "a").read_text()))
 
 
 @pytest.mark.parametrize("name", ["site", "link", "other.py", "site.lock", "key"])
