@@ -78,8 +78,9 @@ def _parse(parser: argparse.ArgumentParser, arguments: Sequence[str]) -> argpars
     chosen = parser.parse_args(arguments)
     chosen.mend = chosen.fix
     chosen.commands = [one for one in chosen.notify if not isinstance(one, Path)]
-    *ignored, chosen.notify = None, *(one for one in chosen.notify if isinstance(one, Path))
-    for file in filter(None, ignored):
+    files = [one for one in chosen.notify if isinstance(one, Path)]
+    chosen.notify = files.pop() if files else None
+    for file in files:
         print(f"drift: --notify takes one file, so {file} gets nothing", file=sys.stderr)
     _check_targets(parser, chosen)
     if chosen.since and not chosen.history:
