@@ -77,7 +77,8 @@ def parse(output: list[str]) -> PodList:
     items = replies["pods"].json()["items"]
     pods = tuple(_pod(item) for item in items if not _has_finished(item))
     lists = {kind: reply for kind, reply in replies.items() if kind in WORKLOADS}
-    if unread := {name: reply.failure for name, reply in replies.items() if reply.failure}:
+    own = PATHS.keys() & replies.keys()  # the fact of the whole cluster has others too
+    if unread := {name: replies[name].failure for name in sorted(own) if replies[name].failure}:
         return PodList(pods, unread=unread)
     owners = {
         f"{kind}/{item['metadata']['namespace']}/{item['metadata']['name']}": owner

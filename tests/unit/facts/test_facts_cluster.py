@@ -103,6 +103,7 @@ def test_the_configuration_of_running_kubelets() -> None:
 def test_the_whole_clusters_state_in_one_answer() -> None:
     found = cluster.ClusterState().process(capture("cluster-lab"))
     assert (found.unread, set(found.parts())) == ({}, set(cluster.PARSE))
+    assert {name: part.unread for name, part in found.parts().items() if part.unread} == {}
     assert found.rbac == rbac.parse(capture("rbac-lab"))
     assert found.configz == configz.parse(capture("configz-lab"))
 
