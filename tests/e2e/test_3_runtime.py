@@ -13,18 +13,23 @@ from pathlib import Path
 
 import pytest
 
+from homelab import paths
 from homelab.artefacts.images import HEALTH, locked_image
 from homelab.site import derived
+from homelab_tools.lab.shell import run
 from tests.e2e.support.cluster import Cluster
 from tests.e2e.support.drift import SETTLED_S, drift, until_clean
 from tests.e2e.support.pyinfra import changes, deploy
 from tests.e2e.support.rig import Rig
+from tests.upstream import servers
 
 pytestmark = pytest.mark.usefixtures("healthy")
 
 KUBECTL = "kubectl --kubeconfig=/etc/kubernetes/admin.conf"
 DELETE = f"{KUBECTL} delete pod mine --ignore-not-found --now"
 IMAGE, PROGRAM = "homelab-e2e/mine:1", "homelab-e2e-mine"
+COPY = ("skopeo", "copy", "--dest-tls-verify=false")
+SHORT = {"nginx": "library/nginx", "traefik/whoami": "traefik/whoami"}
 
 
 def write_image(rig: Rig, dest: Path, word: str) -> None:
@@ -95,6 +100,29 @@ def test_a_runtime_of_another_version_is_restarted_with_the_locked_one(rig: Rig)
     assert {machine for step, machine in changes(done).made if "restarts with" in step} == {node}
     assert rig.root(node, pods) == before
     assert until_clean(rig, SETTLED_S).ids == set()
+
+
+def test_a_short_image_name_is_pulled_from_docker_hub(rig: Rig, folder: Path) -> None:
+    """A registry in the lab stands in for Docker Hub, and for no other one."""
+    node, server = rig.workers[-1], f"{rig.site.network.gateway}:{servers.REGISTRY}"
+    if rig.site.kubernetes.runtime == "cri-o":
+        file, reload = f"{paths.CRIO_REGISTRIES}/99-e2e.conf", "systemctl restart crio"
+        text = f'[[registry]]\nprefix = "docker.io"\nlocation = "{server}"\ninsecure = true\n'
+    else:
+        file, reload = f"{paths.CERTS}/docker.io/hosts.toml", ":"
+        text = f'server = "https://{server}"\nskip_verify = true\n'
+    write_image(rig, archive := folder / "short.tar", "short")
+    try:
+        with servers.registry(folder, *servers.make_certificate(folder)):
+            rig.root(node, f"echo '{text}' | install -D -m 644 /dev/stdin {file}; {reload}")
+            for short, whole in SHORT.items():
+                target = f"docker://127.0.0.1:{servers.REGISTRY}/{whole}"
+                run([*COPY, f"docker-archive:{archive}", target])
+                said = rig.root(node, f"crictl pull {short} && crictl inspecti docker.io/{whole}")
+                assert f'"docker.io/{whole}:latest"' in said
+                rig.root(node, f"crictl rmi docker.io/{whole}")
+    finally:
+        rig.root(node, f"rm -rf {file} {paths.CERTS}/docker.io; {reload}")
 
 
 def test_a_privileged_pod_runs_an_image_of_the_users_folder(rig: Rig, folder: Path) -> None:

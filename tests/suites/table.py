@@ -57,7 +57,9 @@ def _tests(folder: str, names: Iterable[str]) -> tuple[str, ...]:
 
 
 def _cluster(name, about, *tests, options=LONG, code=CONTAINERS, **environment) -> Suite:
-    return Suite(name, about, _tests("e2e", ("1_deploy", *tests)), options, code, environment)
+    packages = ("docker-registry", "skopeo", "openssl") if "3_runtime" in tests else ()
+    named = _tests("e2e", ("1_deploy", *tests))
+    return Suite(name, about, named, options, code, environment, packages)
 
 
 def _application(name, about, test) -> Suite:

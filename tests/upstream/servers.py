@@ -80,7 +80,7 @@ def serving(folder):
     files.socket = tls.wrap_socket(files.socket, server_side=True, do_handshake_on_connect=False)
     files.folder, files.certificate, files.asked, files.refused = folder, certificate, [], set()
     proxy = ThreadingHTTPServer(("127.0.0.1", PROXY), Tunnel)
-    with _running(files), _running(proxy), _registry(folder, certificate, key):
+    with _running(files), _running(proxy), registry(folder, certificate, key):
         yield files
 
 
@@ -95,7 +95,7 @@ def _running(server):
 
 
 @contextmanager
-def _registry(folder, certificate, key):
+def registry(folder, certificate, key):
     """https://distribution.github.io/distribution/about/configuration/"""
     settings = {
         "version": "0.1",
