@@ -63,8 +63,12 @@ rollback)
 load)
 	was_confirmed || exit 0
 	touch "$confirmed" || :
-	# nft accepts an empty file too, so this checks the kernel's table
-	load_rules "$proven" && list_rules | grep -q 'policy drop' && exit 0
+	# nft accepts an empty file too, so this checks the kernel's table. Somebody may have flushed it
+	# just then, which is no reason to close the machine.
+	for _ in 1 2 3; do
+		load_rules "$proven" || break
+		! list_rules | grep -q 'policy drop' || exit 0
+	done
 	echo "$proven is damaged or missing: only SSH and the site's machines are accepted;" \
 		"run deploys/cluster.py" >&2
 	load_rules "$closed"

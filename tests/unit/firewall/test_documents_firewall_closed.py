@@ -71,6 +71,18 @@ def test_flushed_rules_are_restored(tmp_path: Path, flush: str) -> None:
     )
 
 
+def test_a_flush_during_the_load_does_not_close_the_machine(tmp_path: Path) -> None:
+    script, _ = install(tmp_path)
+    (nft := tmp_path / "nft").write_text(
+        f"""#!/bin/sh
+        {tool("nft")} "$@" || exit
+        [ "$1" != -f ] || ! mkdir {tmp_path}/flushed 2>/dev/null || {tool("nft")} flush ruleset"""
+    )
+    nft.chmod(0o755)
+    shell(f"PATH={tmp_path}:$PATH {script} load && {script} proven", namespace=True)
+    assert (tmp_path / "flushed").exists()
+
+
 def test_rules_that_somebody_has_added_are_kept(tmp_path: Path) -> None:
     """Drift reports them."""
     script, _ = install(tmp_path)
