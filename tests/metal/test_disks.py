@@ -1,5 +1,6 @@
 """What a disk is said to hold, and its erasure, on loop devices with the real programs."""
 
+import struct
 import subprocess
 
 import pytest
@@ -14,6 +15,8 @@ TWO = "label: gpt\nsize=100MiB\n,\n"
 
 def without_help(*words, **more):
     """As ``run``, for a host without udev, whose kernel may read no partition table."""
+    if words[0] == "mkfs.ext4":  # as on a hard disk; on a loop device, this would erase all
+        words = (words[0], "-Enodiscard", *words[1:])
     said = "" if words[0] == "udevadm" else run(*words, **more)
     if words[0] == "sfdisk":
         run("partx", "--update", words[-1])
@@ -81,6 +84,38 @@ def test_an_erased_disk_does_not_boot_and_counts_as_blank_until_it_has(loop):
     assert loop.read().holds == ()
     run("debugfs", "-w", "-R", f"rm /{UNFINISHED}", disks.partitions(loop.device)[3])
     assert "ext4 'homelab-root' (11.3 GB)" in loop.read().holds
+
+
+def make_lvm(device):
+    debian.install_needed(("lvm2",))
+    run("pvcreate", "--devices", device, device)
+
+
+def make_raid(device):
+    """mdadm needs the kernel's driver. The superblock of version 1.0 is at the end of the device,
+    where a new file system does not reach it: struct mdp_superblock_1 of linux/raid/md_p.h."""
+    sector = (disks.size_of(device) // 512 - 16) & ~7
+    block = bytearray(256)
+    struct.pack_into("<II", block, 0, 0xA92B4EFC, 1)
+    struct.pack_into("<Q", block, 144, sector)
+    block[32:37] = b"nas:0"
+    checksum = sum(divmod(sum(struct.unpack("<64I", block)), 2**32))
+    struct.pack_into("<I", block, 216, checksum)
+    install._write(device, sector * 512, bytes(block))
+
+
+@pytest.mark.parametrize("whole", [True, False], ids=["disk", "partition"])
+@pytest.mark.parametrize(
+    ("make", "kind"), [(make_lvm, "LVM2_member"), (make_raid, "linux_raid_member 'nas:0'")]
+)
+def test_old_raid_and_lvm_are_shown_and_erased(loop, make, kind, whole):
+    table = "label: gpt\nsize=3GiB\n"  # its end is in no place that the installation writes
+    make(loop.device if whole else loop.partition(table)[0])
+    assert loop.read().holds == (f"{kind} ({11.8 if whole else 3.2} GB)",)
+    loop.erase(agreed=loop.read().holds)
+    assert loop.read().holds == ()
+    loop.partition(table)  # as it was: a signature that is left would count again
+    assert not disks.signatures(f"{loop.device}p1")
 
 
 @pytest.mark.parametrize("steps", range(1, 8))
