@@ -15,6 +15,7 @@ from deploys.runtime import version
 from facts.view import Observed, View
 from homelab.artefacts.artefact import Artefact
 from homelab.drift.finding import Finding
+from homelab.site import derived
 
 if TYPE_CHECKING:
     from facts.runtime.artefacts import ArtefactFile, Artefacts
@@ -27,10 +28,12 @@ def findings(view: View, observed: Observed) -> Iterator[Finding]:
     read = observed.facts.artefacts
     if read is None or read.files is None or read.stamps is None:
         return
+    # upstream's archive, or the program itself in a bundle that was built from source
+    runtime = (view.site.kubernetes.runtime, derived.runtime_service(view.site))
     for artefact, sha256 in observed.artefacts:
         found = list(_artefact(observed, artefact, sha256, read))
         yield from found
-        if artefact.name == view.site.kubernetes.runtime and not found:
+        if artefact.name in runtime and not found:
             yield from _running(view, observed)
 
 

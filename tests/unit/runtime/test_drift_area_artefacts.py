@@ -115,3 +115,14 @@ def test_a_runtime_that_runs_its_old_program_is_one_finding(stamp) -> None:
     pending = ["another version"] * (stamp != SHA)
     assert actual({"containerd": "1.7.0"}) == (pending or ["installed, but 1.7.0 still runs"])
     assert actual({"containerd": locked}) == actual({}) == pending
+
+
+@pytest.mark.parametrize("name", ["cri-o", "crio"], ids=["archive", "built"])
+def test_an_old_cri_o_is_found_by_either_name(name) -> None:
+    site = view().site
+    site = site.replace(kubernetes=site.kubernetes.replace(runtime="cri-o"))
+    runtime = Artefact(name, "1.36.3", "x/c.tgz", "archive", install=(Install("c", "/c"),))
+    survey, read = member(site, runtimes={"crio": "1.35.0"}), with_stamp(name, SHA, stat("/c"))
+    seen = view({"w1": {"artefacts": read, "survey": survey}}, site)
+    (finding,) = findings(seen, replace(seen.machine("w1"), artefacts=((runtime, SHA),)))
+    assert finding.actual == "installed, but 1.35.0 still runs"
