@@ -78,7 +78,7 @@ def parse(output: list[str]) -> PodList:
     pods = tuple(_pod(item) for item in items if not _has_finished(item))
     lists = {kind: reply for kind, reply in replies.items() if kind in WORKLOADS}
     own = PATHS.keys() & replies.keys()  # the fact of the whole cluster has others too
-    if unread := {name: replies[name].failure for name in sorted(own) if replies[name].failure}:
+    if unread := {name: why for name in sorted(own) if (why := replies[name].failure)}:
         return PodList(pods, unread=unread)
     owners = {
         f"{kind}/{item['metadata']['namespace']}/{item['metadata']['name']}": owner
