@@ -72,7 +72,9 @@ def firewall(site: Site, machine: Machine, traits: Traits) -> Layer:
         units=("homelab-firewall.service", WATCH),
         live=f"nft list table inet homelab >/dev/null 2>&1 && {SCRIPT} proven",
         rewrite=Rewrite(
-            then=f"install -m 600 {RULES} {PROVEN}.new\nsync {PROVEN}.new\nmv {PROVEN}.new {PROVEN}"
+            passive=(SCRIPT,),  # the watcher starts it anew for each load
+            then=f"install -m 600 {RULES} {PROVEN}.new\nsync {PROVEN}.new\n"
+            f"mv {PROVEN}.new {PROVEN}",
         ),
     )
 
