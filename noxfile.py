@@ -155,6 +155,13 @@ def lab(session: nox.Session) -> None:
 
 
 @nox.session(default=False)
+def conformance(session: nox.Session) -> None:
+    """Run Kubernetes' conformance tests on the lab: -- [--only network] [--focus REGEX]."""
+    session.posargs.insert(0, "conformance")
+    lab(session)
+
+
+@nox.session(default=False)
 def rehearse(session: nox.Session) -> None:
     """Upgrade the site's twin under load, print the gaps: -- INVENTORY --kubernetes 1.37.2."""
     install(session, "lab")

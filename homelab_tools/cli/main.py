@@ -20,7 +20,7 @@ SECTIONS = {
     "Look": ("status", "drift", "network"),
     "Maintain": ("patch", "off", "wake", "reset", "switch", "router", "bundle"),
     "Back up": ("backup", "restore", "restore-volumes", "controller"),
-    "Try": ("lab", "rehearse", "drill"),
+    "Try": ("lab", "rehearse", "drill", "verify"),
     "Help": ("docs", "completion"),
 }
 NAMES = [name for names in SECTIONS.values() for name in names]

@@ -11,6 +11,7 @@ from homelab import installation
 from homelab.site import SiteError, load_site
 from homelab_tools import exits, sudo
 from homelab_tools.lab import (
+    conformance,
     deploy,
     extra,
     given,
@@ -109,6 +110,8 @@ def run_lab_command(lab: Lab, args: argparse.Namespace) -> int:
         return subprocess.run(lab.ssh_argv(args.machine, *args.words), check=False).returncode
     elif command == "logs":
         lab.logs(args.folder or lab.paths.seen_by_vagrant / "logs")
+    elif command == "conformance":
+        return conformance.conformance(lab, args.only, args.focus, args.processes)
     elif command == "run":
         words = args.words[1:] if args.words[:1] == ["--"] else args.words
         env = {**os.environ, **lab.environment(), **deploy.environment(lab)}

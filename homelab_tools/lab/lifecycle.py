@@ -51,6 +51,8 @@ PRUNED = (
     "agent-base",
     "argocd-base",
     "valkey-base",
+    "conformance-base",
+    "conformance-images",
     "node",
     "fleet-root",
     VM_BASE,

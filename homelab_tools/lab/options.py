@@ -4,6 +4,7 @@ import argparse
 from pathlib import Path
 
 from homelab import hints
+from homelab_tools.conformance.selections import SELECTIONS
 from homelab_tools.lab import plan
 from homelab_tools.lab.debian import SUITES
 from homelab_tools.lab.paths import default_name
@@ -89,6 +90,13 @@ def parser() -> Parser:
     one = commands.add_parser("loss", parents=[common], help="drop packets to and from a machine")
     one.add_argument("machine")
     one.add_argument("percent", type=float)
+    one = commands.add_parser("conformance", parents=[common], help="run Kubernetes' own tests")
+    one.add_argument("--only", choices=SELECTIONS, default="all", help="a part of them")
+    one.add_argument("--focus", default="", metavar="REGEX", help="those with such a name")
+    text = "tests at a time, default 8"
+    one.add_argument(
+        "--processes", type=int, choices=range(1, 65), metavar="N", default=8, help=text
+    )
     one = commands.add_parser("run", parents=[common], help="run a command in the lab's network")
     one.add_argument("words", nargs=argparse.REMAINDER, metavar="-- COMMAND")
     commands.add_parser("down", parents=[common], help="remove the lab completely")

@@ -12,12 +12,19 @@ METAL = (
     *("deploys/metal.py", "deploys/provisioning"),
     *("homelab_tools/metal", "homelab_tools/cli/metal.py"),
 )
+CONFORMANCE = (
+    *("homelab_tools/conformance", "homelab_tools/cli/verify.py"),
+    *(
+        f"homelab_tools/lab/{name}.py"
+        for name in ("conformance", "registry", "recipes/conformance")
+    ),
+)
 # Git's pathspecs. Every lab begins with a deploy, so its result depends on most of the source.
 _SOURCE = (
     *("homelab", "facts", "operations", "deploys", "inventories", "config.py", "Vagrantfile"),
     *("homelab_tools", "uv.lock", "tests/e2e/support", ":!homelab_tools/router.py"),
 )
-DEPLOY = (*_SOURCE, *(f":!{path}" for path in METAL))
+DEPLOY = (*_SOURCE, *(f":!{path}" for path in (*METAL, *CONFORMANCE)))
 CONTAINERS = (
     *DEPLOY,
     "tests/e2e/conftest.py",
@@ -78,6 +85,12 @@ def _storage(name, about, test) -> Suite:
     )
 
 
+def _conformance(name, about, only, *before, options=LONG) -> Suite:
+    code = tuple(path for path in CONTAINERS if path.removeprefix(":!") not in CONFORMANCE)
+    last = "the_network_tests_pass" if only == "network" else f"the_labs_command_passes[{only}]"
+    return _cluster(name, about, *before, f"f_conformance::{last}", options=options, code=code)
+
+
 def _vm(name, about, *tests) -> Suite:
     return Suite(name, about, _tests("vms", tests), LONG, (*DEPLOY, "tests/vms"))
 
@@ -109,7 +122,13 @@ _OF_MACHINES = [
     for area in (drifts.HOST, drifts.PACKAGES, drifts.ACCESS, drifts.NETWORK, drifts.BALANCER)
     for drift in area
 ]
-_OF_CLUSTER = [drift.name for drift in drifts.DRIFTS if drift.name not in _OF_MACHINES]
+_OF_NODES = [drift.name for drift in (*drifts.RUNTIME, *drifts.STATIC_PODS)]
+_OF_CERTIFICATES = [drift.name for drift in drifts.CERTIFICATES]  # each renewal takes minutes
+_OF_CLUSTER = [
+    drift.name
+    for drift in drifts.DRIFTS
+    if drift.name not in _OF_MACHINES + _OF_NODES + _OF_CERTIFICATES
+]
 _SAMPLE = ("ca-key-copied", "firewall-gone", "haproxy-edited", "one-byte-of-a-program",
            "manifest-edited", "one-more-admin")  # fmt: skip
 _BOND = "1_trial::the_first_change_from_a_single_port_to_the_bond"
@@ -166,7 +185,10 @@ _ALL = (
              "4_flapping::false_alarms_with_three_and_with_six_missed_adverts"),
     _cluster("outage", "no quorum; all machines lose power", "5_quorum", "6_power_cycle"),
     _cluster("drift-machines", "each drift of host, network and balancer", *_drifts(*_OF_MACHINES)),
-    _cluster("drift-cluster", "each drift of runtime and Kubernetes", *_drifts(*_OF_CLUSTER)),
+    _cluster("drift-nodes", "each drift of runtime, kubelet and static pods", *_drifts(*_OF_NODES)),
+    _cluster("drift-certificates", "each drift of a certificate", *_drifts(*_OF_CERTIFICATES)),
+    _cluster("drift-cluster", "each drift of etcd, the API's objects, modes and packet rules",
+             *_drifts(*_OF_CLUSTER)),
     _cluster("drift-bad-days", "drift on machines that are off, full or print garbage",
              "4_drift_bad_days"),
     _cluster("drift-service", "drift's reader and timer; notifications",
@@ -202,6 +224,16 @@ _ALL = (
              *_drifts(*(drift.name for drift in drifts.DRIFTS if drift.cni == "cilium")),
              "4_drift::the_deploy_restores_ciliums_settings",
              *_faults(*(fault.name for fault in FAULTS if fault.cni)), options=(*LONG, CILIUM)),
+    _conformance("conformance", "Kubernetes' conformance tests that run in parallel", "parallel"),
+    _conformance("conformance-serial", "`homelab verify`, and those that need the cluster alone",
+                 "serial", "f_conformance::verify_passes_and_leaves_nothing"),
+    _conformance("conformance-restore", "their network tests after a restore", "network",
+                 "8_backup::one_control_plane_makes_a_backup_that_can_be_restored",
+                 "8_backup::the_cluster_is_made_again_from_the_backup"),
+    _conformance("conformance-upgrade", "the same after an upgrade", "network",
+                 "a_upgrade::an_upgrade_under_load"),
+    _conformance("conformance-migration", "the same after the change to Cilium", "network",
+                 "b_migration", options=(*LONG, BRIDGE)),
     _application("platform", "Argo CD, Secrets in Git, ingress", "c_platform"),
     _application("login", "a friend logs in by Keycloak", "d_login"),
     _application("prometheus", "alerts", "d_prometheus"),

@@ -24,6 +24,7 @@ from homelab.site.declared import Declared, fields
 from homelab_tools import options as parsers
 from homelab_tools.cli.from_parser import Tool
 from homelab_tools.cli.main import homelab
+from homelab_tools.lab import registry
 from homelab_tools.lab.__main__ import parser as lab_parser
 from homelab_tools.lab.debian import NEEDED
 from homelab_tools.lab.paths import REPO
@@ -284,6 +285,7 @@ def test_package_lists_match_the_code() -> None:
     assert listed == {
         "packages lab": {*NEEDED},
         "packages vms": {*vms.NEEDED},
+        "packages conformance": {*registry.PACKAGES},
         "packages tests": assigned["CHECKERS"],
         "packages browser": assigned["CHROMIUM"],
     }
