@@ -19,6 +19,7 @@ from typing import Any
 from cryptography.exceptions import UnsupportedAlgorithm
 from paramiko import Channel, PKey, SFTPClient, SSHException
 from paramiko.pkey import UnknownKeyType
+from pyinfra import logger
 from pyinfra.api.exceptions import PyinfraError
 from pyinfra.connectors import ssh
 from pyinfra.connectors.ssh_util import load_key_with_certificate
@@ -38,7 +39,19 @@ _QUOTED = re.compile(r"""'[^']*'|"(?:\\.|[^"\\])*"|\\.""", re.DOTALL)
 def install() -> None:
     """Make pyinfra use these classes. It has no setting for the connector of a plain host name."""
     vars(ssh).update(SSHConnector=Connector, SSHClient=Client)
-    vars(client).update(HostKeys=KnownHosts)
+    vars(client).update(HostKeys=KnownHosts, append_hostkey=_add_host_key)
+
+
+def _add_host_key(login: Any, hostname: str, key: PKey) -> None:
+    """pyinfra's own fails if the folder is missing, as ~/.ssh is on a new controller."""
+    file = Path(login._host_keys_filename)
+    try:
+        file.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        is_open = file.is_file() and file.read_bytes()[-1:] not in (b"", b"\n")
+        with file.open("a") as known:
+            known.write("\n" * is_open + f"{hostname} {key.get_name()} {key.get_base64()}\n")
+    except OSError as error:  # ssh goes on, too
+        logger.warning(f"the host key of {hostname} can't be saved in {file}: {error.strerror}")
 
 
 def marked(command: str) -> str:

@@ -61,7 +61,9 @@ class Settings:
 
     def known_hosts(self) -> tuple[str, ...]:
         """The files with host keys. New keys go into the first one."""
-        first, *others = self["userknownhostsfile"].split() or [os.devnull]
+        named = self["userknownhostsfile"]  # ssh prints a name with a space without quotes
+        first, *others = re.split(" (?=[/~])", named or os.devnull)
+        others += self["globalknownhostsfile"].split()
         if first == f"{pwd.getpwuid(os.getuid()).pw_dir}/.ssh/known_hosts":
             first = "~/.ssh/known_hosts"  # ssh ignores $HOME, but pyinfra does not
         return (str(Path(first).expanduser()), *(file for file in others if Path(file).exists()))

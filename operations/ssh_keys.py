@@ -6,17 +6,33 @@ import os
 import socket
 from collections.abc import Iterable
 from contextlib import suppress
+from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Any
 
-from paramiko import AgentKey, HostKeys, SSHException
+from paramiko import AgentKey, HostKeys, PKey, SSHException
 from paramiko.agent import AgentSSH
 from paramiko.hostkeys import HostKeyEntry, InvalidHostKey
 
 
+class _OneOf(list[PKey]):
+    """A host's keys of one type. paramiko compares the server's key with only the first."""
+
+    def __ne__(self, other: object) -> bool:
+        return other not in self
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self[0], name)
+
+
+class _ByType(dict[str, _OneOf]):
+    def keys(self) -> Any:
+        return list(self)  # paramiko takes the first by its index
+
+
 class KnownHosts(HostKeys):
-    """paramiko stops reading at ``@cert-authority`` or a damaged line. All later hosts would count
-    as new, and so any key would be accepted for them."""
+    """As sshd(8) describes the file. paramiko stops reading at ``@cert-authority`` or a damaged
+    line, and misses a host behind two spaces or in a pattern: any key would be accepted for it."""
 
     _entries: list[HostKeyEntry]
 
@@ -24,8 +40,25 @@ class KnownHosts(HostKeys):
         for line in map(str.strip, Path(filename).read_text(errors="replace").splitlines()):
             if line and not line.startswith(("#", "@")):
                 with suppress(InvalidHostKey, SSHException, ValueError):
-                    if entry := HostKeyEntry.from_line(line):
+                    if entry := HostKeyEntry.from_line(" ".join(line.split())):
                         self._entries.append(entry)
+
+    def lookup(self, hostname: str) -> Any:
+        found = _ByType()
+        for entry in self._entries:
+            if self._names(entry, hostname):
+                found.setdefault(entry.key.get_name(), _OneOf()).append(entry.key)
+        return found or None
+
+    def _names(self, entry: HostKeyEntry, hostname: str) -> bool:
+        def fits(name: str) -> bool:
+            if name.startswith("|1|"):
+                with suppress(ValueError, AssertionError):  # a damaged hash
+                    return self.hash_host(hostname, name) == name
+            return fnmatchcase(hostname.lower(), name.lower().replace("[", "[[]"))
+
+        fitting = [name for name in entry.hostnames if fits(name.removeprefix("!"))]
+        return bool(fitting) and not any(name.startswith("!") for name in fitting)
 
 
 class Agent(AgentSSH):

@@ -52,27 +52,60 @@ def test_csh_is_not_taken_for_a_sudo_that_wants_a_password() -> None:
         lock.acquire_lock(host)
 
 
-@pytest.mark.parametrize(
-    "line", ["@cert-authority *.home.arpa ssh-ed25519 {key}", "nas ssh-ed25519 AAAAC3Nza", "# Büro"]
-)
-def test_host_keys_after_an_unreadable_line_are_checked(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, line: str
-) -> None:
-    for module, name in ((ssh, "SSHConnector"), (ssh, "SSHClient"), (pyinfra_client, "HostKeys")):
+@pytest.fixture
+def connect(tmp_path, monkeypatch):
+    """With a known_hosts of these lines, to a server whose key is ``{right}``."""
+    changed = [(ssh, "SSHConnector"), (ssh, "SSHClient")]
+    changed += [(pyinfra_client, "HostKeys"), (pyinfra_client, "append_hostkey")]
+    for module, name in changed:
         monkeypatch.setattr(module, name, getattr(module, name))  # to undo install()
     ssh_client.install()
-    known, other = paramiko.ECDSAKey.generate(), paramiko.ECDSAKey.generate()
-    with ssh_server(other) as port, Client() as client:
-        lines = line.format(key=known.get_base64())
-        lines += f"\n[127.0.0.1]:{port} {known.get_name()} {known.get_base64()}\n"
-        (tmp_path / "known").write_text(lines, encoding="latin-1")
-        with pytest.raises(paramiko.BadHostKeyException):
+    keys = {name: paramiko.ECDSAKey.generate() for name in ("right", "wrong")}
+    words = {name: f"{key.get_name()} {key.get_base64()}" for name, key in keys.items()}
+    file = tmp_path / "my hosts/known"
+    (tmp_path / "config").write_text(f'UserKnownHostsFile "{file}"\n')
+
+    def connect(lines, checking):
+        with ssh_server(keys["right"]) as port, Client() as client:
+            host = f"[127.0.0.1]:{port}"
+            if lines:
+                file.parent.mkdir()
+                hashed = paramiko.HostKeys.hash_host(host)
+                file.write_text(lines.format(host=host, hashed=hashed, **words), encoding="latin-1")
             client.connect(
                 "127.0.0.1", port=port, username="me", password="any", allow_agent=False,
-                look_for_keys=False, _pyinfra_ssh_config_file=os.devnull,
-                _pyinfra_ssh_known_hosts_file=str(tmp_path / "known"),
-                _pyinfra_ssh_strict_host_key_checking="accept-new",
+                look_for_keys=False, _pyinfra_ssh_config_file=str(tmp_path / "config"),
+                _pyinfra_ssh_strict_host_key_checking=checking,
             )  # fmt: skip
+        return file.read_text().replace(f"{host} {words['right']}\n", "NEW")
+
+    return connect
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        "@cert-authority *.home.arpa {wrong}\n{host} {wrong}",
+        "nas ssh-ed25519 AAAAC3Nza\n|1|x|y {right}\n{host} {wrong}",
+        "# Büro\n{host} {wrong}",
+        "{host}  {wrong}",
+        "[127.0.0.?]:*\t {wrong}",
+        "{hashed} {wrong}",
+    ],
+)
+def test_a_changed_host_key_is_refused(connect, lines):
+    with pytest.raises(paramiko.BadHostKeyException, match="does not match"):
+        connect(lines, "accept-new")
+
+
+@pytest.mark.parametrize("lines", ["{host} {wrong}\n{host} {right}", "nas,* {right}"])
+def test_any_listed_host_key_is_accepted(connect, lines):
+    assert "NEW" not in connect(lines, "yes")
+
+
+@pytest.mark.parametrize("lines", ["", "*,![127.* {wrong}"])
+def test_a_new_host_key_gets_a_line_of_its_own(connect, lines):
+    assert connect(lines, "accept-new").splitlines()[-1] == "NEW"
 
 
 @pytest.fixture
