@@ -58,10 +58,12 @@ def firewalls(view: View) -> Iterator[Problem]:
                                     f"systemctl disable {shlex.quote(unit)}"), view.is_new)
     if survey.drops_at_boot or {*installed} - {*survey.idle}:
         return  # the chains are theirs
-    for chain in survey.drops:
+    for words in map(str.split, survey.drops):
+        chain = " ".join(words[:3])
         if chain.lower().endswith(" forward") and view.machine not in derived.nodes(view.site):
             continue
-        accept = shlex.join(["nft", "chain", *chain.split(), "{ policy accept; }"])
+        accept = shlex.join(["nft", "delete", "rule", *words[:3], "handle", words[3]] if words[3:]
+                            else ["nft", "chain", *words, "{ policy accept; }"])
         yield view.problem("another firewall", f"the chain {chain} drops unknown packets",
                            view.fix(f"{ours} Remove what has made the chain.", accept), view.is_new)
 
@@ -137,7 +139,7 @@ def next_boot(view: View) -> Iterator[Problem]:
         name, _, value = re.sub(r"^-|\s", "", text).replace("/", ".").partition("=")
         name = name.replace("conf.all.forwarding", "ip_forward")
         later = PurePosixPath(file).name > PurePosixPath(SYSCTL_CONF).name  # sysctl.d(5)
-        blocks = BLOCKS.fullmatch(text.replace("-", "_").strip())
+        blocks = BLOCKS.fullmatch(text.partition("#")[0].replace("-", "_").strip())
         if (later and name in ours and HARMFUL.get(name) == value) or (
                 blocks and not survey.is_container):
             yield view.problem("kernel setting", f"{file} has {text!r}",

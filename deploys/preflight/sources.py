@@ -12,6 +12,7 @@ CODENAMES = {"12": "bookworm", "13": "trixie"}
 # A source with one of these names is known to be of another release, even if it does not answer.
 RELEASES = {"buster", "bullseye", "bookworm", "trixie", "forky", "testing", "unstable", "sid"}
 MIRROR = "http://deb.debian.org/debian"
+BOM = r"s/^\xef\xbb\xbf//"
 NOT_FOUND = re.compile("Unable to locate|no installation candidate")
 
 # fmt: off
@@ -44,9 +45,7 @@ def package_sources(view: View) -> Iterator[Problem]:
     if error := apt.get("unreadable"):
         fix = "Correct the files in /etc/apt, until apt-get update works."
         if place := re.search(r"(?:entry|line|stanza) (\d+) in [a-z ]+ (/\S+)", error):
-            # apt rejects a malformed stanza before it looks at "Enabled"
-            off = _switch_off(place[2], place[1], "s/^(?=\\S)/# /gm")
-            fix = view.fix("Correct it, or switch it off.", off)
+            fix = view.fix("Correct it, or switch it off.", _repair(place[2], place[1]))
         yield view.problem("package sources", error.rstrip("."), fix, bool(missing))
     single = list(_single_sources(view, codename))
     yield from single
@@ -107,15 +106,23 @@ def _without_suite(suite: str) -> str:
     return rf"s/^Suites:(?=\h*\S+\h+\S).*?\K\h+{word}//mi or /[\s:]{word}/ and {disable}"
 
 
-def _switch_off(file: str, number: str, edit: str) -> str:
+def _repair(file: str, number: str) -> str:
+    """Remove a BOM, or else switch off the entry. In a .list also each line that is no source."""
+    if file.endswith(".sources"):  # apt rejects a malformed stanza before it looks at "Enabled"
+        return _switch_off(file, number, r"s/^(?=\S)/# /gm", first=f"next if {BOM}; ")
+    edit = rf"1{BOM}; t; {number}s/^/# /; /^\s*(#|$|deb(-src)?\s)/!s/^/# /"
+    return shlex.join(["sed", "-Ei", "--follow-symlinks", edit, file])
+
+
+def _switch_off(file: str, number: str, edit: str, first: str = "") -> str:
     """``number`` counts the lines of a .list, and the stanzas of a .sources (sources.list(5)).
 
-    ``edit`` is the Perl for a stanza.
+    ``edit`` is the Perl for a stanza, ``first`` that for the whole file.
     """
     if not file.endswith(".sources"):
         return comment_out(file, number)
     each = rf"for (@s = split /^(?=\r?\n)/m) {{ {edit} if /^\w/m && ++$n == {number} }}"
-    return shlex.join(["perl", "-0777", "-pi", "-e", f'{each} $_ = join "", @s', file])
+    return shlex.join(["perl", "-0777", "-pi", "-e", f'{first}{each} $_ = join "", @s', file])
 
 
 def _add_debian(codename: str) -> str:

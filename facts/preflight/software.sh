@@ -14,9 +14,11 @@ other_software() {
 	grep -lsE '^[^#]*\bswapon +(-[^s-]|--priority|--all|[/"$])' "$@" /etc/rc.local /etc/crontab \
 		/etc/cron.d/* /var/spool/cron/crontabs/root /etc/udev/rules.d/*.rules |
 		sed 's|^/etc/systemd/system/||; s/^/@swaps-at-boot /'
-	nft list chains 2>/dev/null | awk '$1 == "table" { table = $2 " " $3 } $1 == "chain" { chain = $2 }
-		/hook (input|forward|output) .*policy drop/ && table ~ /^(ip|inet) / &&
-			table != "inet homelab" { print "@drops", table, chain }'
+	nft --handle --terse --stateless list ruleset 2>/dev/null | awk '
+		$1 == "table" { table = $2 " " $3 } $1 == "chain" { chain = $2; hooked = 0 }
+		$1 == "type" && /hook (input|forward|output) / && table ~ /^(ip|inet) / { hooked = table != "inet homelab" }
+		hooked && $1 == "type" && /policy drop/ { print "@drops", table, chain }
+		hooked && /^[ \t]*((counter|log( prefix "[^"]*")?|comment "[^"]*") )*(drop|reject)/ { print "@drops", table, chain, $NF }'
 
 	! grep -qsE '^ENABLED="?no' /etc/ufw/ufw.conf || echo '@idle ufw'
 	for name in docker etcd ferm firewalld shorewall; do
@@ -62,14 +64,24 @@ other_software() {
 
 # drops UNIT FILE: the rules that a unit loads at boot drop all that they do not know.
 drops() {
-	[ ! -r "$2" ] || awk -v found="@drops-at-boot $1 $2" '{ sub(/#.*/, "") }
+	[ ! -r "$2" ] || with_includes "$2" | awk -v found="@drops-at-boot $1 $2" '{ sub(/#.*/, "") }
+		{ sub(/^\[[0-9:]+\] /, ""); sub(/ -m comment --comment ("[^"]*"|[^ ]+)/, "") }
 		$1 == "table" { other = $2 ~ /^(ip6|arp|bridge|netdev)$/ }
 		$1 == "chain" { hooked = 0 }
 		/hook[ \t]+(input|forward|output)/ { hooked = !other }
 		{ sub(/^[ \t]*((counter( packets [0-9]+ bytes [0-9]+)?|log( prefix "[^"]*")?)[ \t]+)*/, "") }
 		hooked && /policy[ \t]+drop|^(drop|reject)/ ||
-			/^:(INPUT|FORWARD|OUTPUT) DROP|^-A (INPUT|FORWARD) -j (DROP|REJECT)/ { print found; exit }' "$2"
+			/^(:|-P )(INPUT|FORWARD|OUTPUT) DROP|^-A (INPUT|FORWARD) -j (DROP|REJECT)/ { print found; exit }'
 }
+
+# with_includes FILE [DEPTH]: its text, then that of the files that it includes; nft looks in /etc.
+with_includes() (
+	[ -f "$1" ] && [ "${2:-0}" -lt 4 ] && cat "$1" && echo && cd /etc || exit 0
+	# shellcheck disable=SC2013 # the names are patterns
+	for file in $(sed -n 's/^\s*include\s*"\([^"]*\)".*/\1/p' "$1"); do
+		with_includes "$file" $((${2:-0} + 1))
+	done
+)
 
 # configured LAYER FILE WORDS: the file is neither ours nor the one that Debian ships.
 configured() {

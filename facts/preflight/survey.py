@@ -141,7 +141,8 @@ class Survey:
     has_our_network: bool = False  # a deploy has configured it
     writes_dns: list[str] = field(default_factory=list)  # programs that replace resolv.conf
     cni: list[str] = field(default_factory=list)  # files of pod networks
-    drops: list[str] = field(default_factory=list)  # "FAMILY TABLE CHAIN" with the policy drop
+    # "FAMILY TABLE CHAIN" with the policy drop, or followed by the handle of a rule that drops all
+    drops: list[str] = field(default_factory=list)
     drops_at_boot: dict[str, str] = field(default_factory=dict)  # unit -> file
     swaps_at_boot: list[str] = field(default_factory=list)  # units and files
     at_boot: list[str] = field(default_factory=list)  # "FILE:LINE:TEXT" of sysctl.d and modprobe.d

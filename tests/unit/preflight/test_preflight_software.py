@@ -97,6 +97,39 @@ def test_a_last_rule_that_counts_or_logs_what_it_drops(patient, machine, last):
     assert stoppers(patient.cure()) == ["another firewall"]
 
 
+@pytest.mark.parametrize(
+    "line",
+    [
+        "[12:720] -A INPUT -j DROP",
+        '-A INPUT -m comment --comment "the rest" -j DROP',
+        "-P INPUT DROP",
+    ],
+)
+def test_other_spellings_of_iptables(patient, machine, line):
+    machine.write("/etc/iptables/rules.v4", f"*filter\n{line}\nCOMMIT\n")
+    enable(machine, "netfilter-persistent.service")
+    assert stoppers(patient.cure()) == ["another firewall"]
+
+
+def test_rules_in_included_files(patient, machine):
+    enable(machine, "nftables.service")
+    machine.write("/etc/nftables.conf", 'include "/etc/nftables.d/*.nft"\ninclude "nftables.conf"')
+    assert patient.problems() == []
+    machine.write("/etc/nftables.d/a.nft", 'include "more.nft"')
+    machine.write("/etc/more.nft", "type filter hook input priority 0; policy drop;")
+    assert stoppers(patient.cure()) == ["another firewall"]
+
+
+@pytest.mark.parametrize("last", ["drop", 'counter reject comment "the rest"'])
+def test_a_loaded_rule_that_drops_the_rest(patient, machine, last):
+    chain = "chain input { type filter hook input priority 0; ct state invalid drop; };"
+    machine.does(f"nft 'table inet mine {{ {chain} chain banned {{ drop; }}; }}'")
+    assert patient.problems() == []
+    machine.does(f"nft 'add rule inet mine input {last}'")
+    assert stoppers(patient.cure()) == ["another firewall"]
+    assert "invalid drop" in machine.does("nft list ruleset")
+
+
 def test_the_policy_that_docker_leaves(patient, machine):
     chain = "chain FORWARD { type filter hook forward priority 0; policy drop; };"
     machine.does(f"nft 'table ip filter {{ {chain} }}'")
@@ -194,3 +227,8 @@ def test_a_clone_gets_another_machine_id(patient, machine):
 
     patient.paste(found()[0])
     assert found() == []
+
+
+def test_a_blacklist_with_a_comment(patient, machine):
+    machine.write("/etc/modprobe.d/cis.conf", "blacklist overlay # CIS 1.1.1\n")
+    assert stoppers(patient.cure()) == ["kernel setting"]

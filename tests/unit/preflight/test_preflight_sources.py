@@ -67,6 +67,9 @@ def test_sound_sources_pass_and_nothing_is_written(patient, machine):
         pytest.param(GOOD.replace(".org", ".org:81"), ["connect", "none has"], id="unreachable"),
         pytest.param(GOOD + "deb http://mirror.test\n", ["Malformed"], id="malformed"),
         pytest.param(GOOD + "<html>\n", ["line 2"], id="a web page"),
+        pytest.param(GOOD + "<html>\n<p>\n\n</html>\n", ["line 2"], id="a longer one"),
+        pytest.param(GOOD + "deb http://mirror.test \\\n x main\n", ["Malformed"], id="continued"),
+        pytest.param("\ufeff" + GOOD, ["line 1"], id="BOM"),
     ],
 )
 def test_the_printed_commands_repair_the_sources(patient, machine, lines, words):
@@ -174,3 +177,11 @@ def test_a_stanza_as_people_save_it_is_switched_off(patient, machine, broken, ne
     machine.write(f"{LIST}.d/my.sources", text.replace("\n", newline))
     assert patient.cure()
     assert [line.split()[1] for line in patient.survey().sources] == ["bookworm", "bullseye"]
+
+
+def test_a_stanza_loses_only_its_bom(patient, machine):
+    good = "Types: deb\nURIs: http://mirror.test/debian\nSuites: bookworm\nComponents: main\n"
+    machine.write(LIST, "")
+    machine.write(f"{LIST}.d/debian.sources", f"\ufeff{good}")
+    assert len(patient.cure()) == 1
+    assert machine.does(f"cat {LIST}.d/debian.sources").strip() == good.strip()
