@@ -235,9 +235,10 @@ def _node_port_sources(site: Site) -> str:
     )
     sources: set[str] = set(port.sources)
     by_sockets = not site.kubernetes.kube_proxy and not node_ports_on_wire(site)
-    if by_sockets and value_at(
-        site, "socketLB.hostNamespaceOnly"
-    ):  # deploys/cilium/documents/cilium.py
+    only_hosts = value_at(site, "socketLB.hostNamespaceOnly") or value_at(
+        site, "gatewayAPI.enabled"
+    )
+    if by_sockets and only_hosts:  # deploys/cilium/documents/cilium.py
         sources.discard("pods")
     return ", ".join(words for source, words in NODE_PORT_SOURCES.items() if source in sources)
 

@@ -91,6 +91,8 @@ def config(site: Site) -> dict[str, str]:
             found[key] = _format_value(value, JOINED.get(path, ""))
     if found.get("custom-cni-conf") == "true":
         found.pop("cni-exclusive", None)  # the chart leaves it out
+    if _value_at(values, "gatewayAPI.enabled") and "bpf-lb-sock-hostns-only" in found:
+        found["bpf-lb-sock-hostns-only"] = "true"  # the chart forces it
     return found | dict(values.get("extraConfig") or {})
 
 

@@ -52,6 +52,18 @@ def test_the_values_for_tailscale_and_multus_reach_the_chart_and_drift(capsys):
         ({"bandwidthManager": BBR, "bpf": {"hostLegacyRouting": True}}, {}, "BPF host routing"),
         ({"bpf": {"datapathMode": "netkit-l2", "hostLegacyRouting": True}}, {}, "BPF host routing"),
         ({"bpf": {"datapathMode": "netkit", "tproxy": True}}, {}, "tproxy"),
+        ({"bpf": {"datapathMode": "netkit"}, "cni": {"chainingMode": "portmap"}}, {}, "chaining"),
+        ({"extraArgs": ["--debug", "--bpf-lb-mode", "dsr"]}, {}, "Geneve"),
+        ({"extraArgs": ["--routing-mode=native"]}, {}, "another routing"),
+        ({"extraArgs": ["--kube-proxy-replacement=false"]}, {}, "kube_proxy"),
+        ({"extraArgs": ["--kube-proxy-replacement"]}, {"kube_proxy": True}, "kube_proxy"),
+        ({"egressGateway": ON, "ciliumEndpointSlice": ON}, {}, "ciliumEndpointSlice"),
+        ({"authentication": {"mutual": {"spire": ON}}}, {}, "authentication"),
+        ({"encryption": ON | {"type": "WireGuard"}}, {}, "unknown"),
+        ({"loadBalancer": {"algorithm": "Maglev"}}, {}, "unknown"),
+        ({"maglev": {"tableSize": 65536}}, {}, "unknown"),
+        ({"cluster": {"id": 1}}, {}, "needs a name"),
+        ({"cluster": {"id": 1, "name": "My_Home"}}, {}, "no name"),
     ],
 )
 def test_a_value_that_cannot_be_served_is_one_error(values, others, cause):
@@ -67,6 +79,8 @@ def test_a_value_that_cannot_be_served_is_one_error(values, others, cause):
         {"loadBalancer": {"mode": "snat"}, "extraArgs": ["--auto-direct-node-routes=false"]},
         {"egressGateway": ON, "gatewayAPI": ON, "egressMasqueradeInterfaces": ""},
         {"hostFirewall": ON, "encryption": ON | {"type": "wireguard"}},
+        {"cluster": {"id": 1, "name": "home"}, "maglev": {"tableSize": 65521}},
+        {"authentication": ON | {"mutual": {"spire": ON}}, "extraArgs": ["--routing-mode=tunnel"]},
         {"bpf": {"datapathMode": "netkit"}, "bandwidthManager": BBR},
         {"bpf": {"datapathMode": "auto", "tproxy": True, "hostLegacyRouting": True}},
         {"bandwidthManager": {"bbr": True}, "bpf": {"hostLegacyRouting": True}},
@@ -90,3 +104,7 @@ def test_what_needs_bpf_masquerading_waits_for_the_end_of_a_migration():
     assert not check(site, "rack.py")
     site = site.replace(network=site.network.replace(old_pod_cidr="10.200.0.0/16"))
     assert [fault.fix for fault in check(site, "rack.py")] == ["add it after the migration"]
+
+
+def test_drift_expects_what_the_chart_forces_for_the_gateway_api():
+    assert config(with_values({"gatewayAPI": ON}))["bpf-lb-sock-hostns-only"] == "true"

@@ -24,6 +24,7 @@ def given(rule: str, field: str, *keys: str, value: Any = "1", **more: Any) -> C
 CASES: list[Case] = [
     given("cilium-routing", CILIUM, "autoDirectNodeRoutes", value=True),
     given("cilium-needs", CILIUM, "egressGateway", "enabled", value=True),
+    given("cilium-choice", CILIUM, "encryption", "type", value="WireGuard"),
     given("flag-name", API, "--v"),
     given("flag-name", MANAGER, "terminated_pod_gc_threshold"),
     given("flag-name", SCHEDULER, "--v=2"),
