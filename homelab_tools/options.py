@@ -66,6 +66,7 @@ def switch() -> Parser:
     text = "ports in no group, to install Debian; the machines are not asked"
     parser.add_argument("--plain", action="store_true", help=text)
     action = parser.add_mutually_exclusive_group()
+    action.add_argument("--dry", action="store_true", help="only compare; that is the default")
     action.add_argument("--apply", action="store_true", help="change the switch, test it, save it")
     action.add_argument("--cables", action="store_true", help="check each leg's port by LLDP")
     parser.add_argument("--json", action="store_true", help=f"{JSON}; not with --apply")

@@ -16,10 +16,11 @@ PATTERNS = {
     ),
     "port lost": (f"{_PORT}PCIe link lost",),
     "disk": (
-        "I/O error, dev ([sv]d[a-z]+|nvme[0-9n]+),",  # no loop devices, no empty CD drives
+        # no loop devices, no empty CD drives
+        "I/O error, dev ([sv]d[a-z]+|nvme[0-9n]+|mmcblk[0-9]+),",
         "critical medium error, dev ([sv]d[a-z]+|nvme[0-9n]+),",
-        "nvme (nvme[0-9]+): (controller is down|I/O .* timeout, reset controller)",
-        "(ata[0-9]+)[.][0-9]+: failed command: (READ|WRITE) (FPDMA|DMA)",
+        "nvme (nvme[0-9]+): (controller is down|Device not ready|I/O .* timeout, reset controller)",
+        "(ata[0-9]+)[.][0-9]+: failed command: ((READ|WRITE) (FPDMA|DMA)|FLUSH CACHE)",
     ),
 }
 ANY = "|".join(pattern for patterns in PATTERNS.values() for pattern in patterns)

@@ -143,6 +143,10 @@ class _Reader:
 
 def _are_whole(entries: Sequence[str]) -> bool:
     """Whether these can be entries of one list, and not parts of a name or an address."""
+    if any(
+        entry.startswith(("0.0.0.", "0.0.255.", "255.")) and "/" not in entry for entry in entries
+    ):
+        return False  # an address with its mask
     dots = [entry.count(".") for entry in entries]
     is_number = [re.fullmatch(r"[\d./]+", entry) is not None for entry in entries]
     return all(dots) == any(dots) and all(

@@ -26,7 +26,8 @@ EXAMPLE = 'url = "https://ntfy.sh/TOPIC" (docs/messages.md)'
 TAKEN = re.compile(r'"((?:[^"\\]|\\.)*)"|([^ \t]*)')
 # curl only warns of these, and sends without them.
 GUESSED = {
-    "token": 'header = "Authorization: Bearer TOKEN"',
+    **dict.fromkeys(("token", "authorization"), 'header = "Authorization: Bearer TOKEN"'),
+    "headers": "header",
     **dict.fromkeys(("username", "password"), 'user = "NAME:PASSWORD"'),
     "topic": "it at the end of the URL",
 }
@@ -120,6 +121,8 @@ def _misread(name: str, value: str) -> tuple[str, str] | None:
         return "a password with a backslash", r"write \\ for it"
     if name in ("header", "H") and re.match(r"(?i)authorization:\S*\s+[^\s#]", value):
         return "a header that ends at its first space", "write it in double quotes"
+    if re.match(r"\s+--?[A-Za-z]", rest):
+        return "a second option", "write each option on a line of its own"
     if name in GUESSED:
         return f"{name}, which is no option of curl,", f"write {GUESSED[name]}"
     if name == "mail-rcpt" and re.search(r"@.*[\s,;].*@", taken):

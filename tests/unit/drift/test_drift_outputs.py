@@ -41,6 +41,9 @@ NETDEV WATCHDOG: enp3s0 (r8169): transmit queue 0 timed out
 igc 0000:0a:00.0 eno2: PCIe link lost, device now detached
 I/O error, dev sda, sector 2048 op 0x0:(READ) flags 0x0 phys_seg 1 prio class 2
 nvme nvme0: controller is down; will reset: CSTS=0xffffffff, PCI_STATUS=0xffff
+nvme nvme1: Device not ready; aborting reset, CSTS=0x1
+ata2.00: failed command: FLUSH CACHE EXT
+I/O error, dev mmcblk0, sector 8 op 0x1:(WRITE) flags 0x0 phys_seg 1 prio class 2
 I/O error, dev sr0, sector 0 op 0x0:(READ) flags 0x0 phys_seg 1 prio class 2
 ACPI Error: AE_NOT_FOUND, During name lookup/catalog
 overlayfs: failed to resolve 'NETDEV WATCHDOG: eth9 (x)': -2
@@ -58,6 +61,7 @@ def test_faults_below_the_level_crit_are_found(machine):
     assert [(f.rule.removeprefix("hardware."), f.subject) for f in found] == [
         ("nic-hang", "eno1"), ("nic-hang", "0000:09:00.0"), ("nic-hang", "enp3s0"),
         ("nic-lost", "eno2"), ("disk-errors", "sda"), ("disk-errors", "nvme0"),
+        ("disk-errors", "nvme1"), ("disk-errors", "ata2"), ("disk-errors", "mmcblk0"),
     ]  # fmt: skip
     assert 'Nic(offloads={"tso": False})' in fix_of(found[0])
     machine.write("/journal", "")

@@ -210,7 +210,7 @@ def test_a_machine_that_is_off_gets_plain_ports_and_later_its_group(monkeypatch)
         monkeypatch.setenv("SWITCH_PASSWORD", PASSWORD)
         assert command.main(["no-such-file.py", "--plain", "--apply"]) == 2
         plain = ["no-such-file.py", "--machine", "n2", "--plain"]
-        assert [command.main([*plain, *more]) for more in ([], ["--apply"], [])] == [2, 0, 0]
+        assert [command.main([*plain, *more]) for more in ([], ["--apply"], ["--dry"])] == [2, 0, 0]
         for number in (4, 5, 6):
             lines = switch.saved.interfaces[f"GigabitEthernet0/0/{number}"]
             assert lines == ["port link-type access", "port default vlan 10"]
