@@ -59,6 +59,9 @@ def needed_images(site: Site, manifest: Manifest | None = None) -> tuple[Artefac
             pins += starter.images_of_others()
         own, held = {one.name for one in found}, manifest or _in_bundle(site)
         for pin in map(image, pins):
+            is_lacking = held.entries and not held.versions(pin.path, pin.version)
+            if is_lacking and pin.name in starter.OPTIONAL:
+                continue
             found += [pin] if pin.name in own else _all_tags(pin, held)
     return tuple(dict.fromkeys(found))
 

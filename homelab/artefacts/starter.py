@@ -17,6 +17,8 @@ from homelab.artefacts.manifest import EMPTY, Manifest
 FOLDER = installation.FILES / "platform"
 ARGO_CD = FOLDER / "argo-cd"
 AGPL = ("grafana", "k6", "pyroscope")  # folders whose images no bundle and no lab gets
+# Of folders that are switched off. A bundle without them stays complete.
+OPTIONAL = ("quay.io/prometheus/alertmanager", "quay.io/thanos/thanos")
 URL = re.compile(r"(?<=  - )https://\S+")
 # Of the manifests at their tag. GitHub has checksums only of files that are attached to a release.
 SHA256 = "5c6cc5d6f5ceb096106c593680ef0b99c49e70a0186bc8cd6f8c8ea868025d5e"

@@ -41,6 +41,13 @@ groups:
       - alert: EtcdFull  # etcd's own limit is 2 GiB
         expr: max(apiserver_storage_size_bytes) > 1.6 * 1024 * 1024 * 1024
         annotations: {summary: "etcd's data has {{ $value | humanize1024 }}B; at 2 GiB it accepts no more writes"}
+      - alert: KubeletCertificateNotRenewed  # kubelet renews it at least 36 days before
+        expr: min by (instance) ({__name__=~"kubelet_certificate_manager_(client|server)_ttl_seconds"}) < 14 * 86400
+        for: 1h
+        annotations: {summary: "{{ $labels.instance }}: kubelet's certificate expires in {{ $value | humanizeDuration }}. Run: homelab drift"}
+      - alert: ClientCertificateExpires  # of a control plane, or your kubeconfig
+        expr: sum(increase(apiserver_client_certificate_expiration_seconds_bucket{le="604800.0"}[1h])) > 0
+        annotations: {summary: "A client of the API has a certificate that expires within a week. Run: homelab drift"}
       - alert: NoMetrics
         expr: up == 0
         for: 10m
@@ -55,6 +62,10 @@ groups:
         expr: max by (namespace, pod) (max_over_time(kube_pod_container_status_waiting_reason{reason="CrashLoopBackOff"}[10m])) == 1
         for: 15m
         annotations: {summary: "{{ $labels.namespace }}/{{ $labels.pod }} crashes again and again"}
+      - alert: ApplicationDoesNotSync
+        expr: max by (name) (argocd_app_info{sync_status!="Synced"})
+        for: 30m
+        annotations: {summary: "{{ $labels.name }} is not as in Git. Run: kubectl -n argocd describe application {{ $labels.name }}"}
       - alert: CertificateNotRenewed  # of cert-manager; a time of 0 is none
         expr: >-
           max by (namespace, name) ((certmanager_certificate_renewal_timestamp_seconds > 0) < time()

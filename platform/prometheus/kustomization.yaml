@@ -8,3 +8,7 @@ resources:
 configMapGenerator:  # the name has a hash of the content, so a change restarts Prometheus
   - name: settings
     files: [settings.yaml, alerts.yaml]
+components:
+  #- ../alertmanager  # needs the Secret `receiver`
+  #- ../thanos
+  #- ../thanos/bucket  # needs the line above, and the Secret `bucket`

@@ -28,6 +28,8 @@ spec:
             - --storage.tsdb.path=/prometheus/data
             - --storage.tsdb.retention.time=30d
             - --storage.tsdb.retention.size=8GB
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           resources:
             requests: {cpu: 100m, memory: 400Mi}
             limits: {memory: 2Gi}

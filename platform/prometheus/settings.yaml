@@ -2,13 +2,24 @@
 global:
   scrape_interval: 30s
   evaluation_interval: 30s
-rule_files: [/etc/prometheus/alerts.yaml]
+  external_labels:  # for Thanos and Alertmanager. Each of your clusters needs another name
+    cluster: home
+    replica: ${POD}
+rule_files: [/etc/prometheus/*alerts.yaml]
+alerting:
+  alert_relabel_configs: [{regex: replica, action: labeldrop}]
+  alertmanagers:  # none, until you switch it on
+    - kubernetes_sd_configs:
+        - role: pod
+          namespaces: {names: [prometheus]}
+          selectors: [{role: pod, label: app=alertmanager}]
 scrape_configs:
   - job_name: kubelets
     scheme: https
     authorization: &token {credentials_file: /var/run/secrets/kubernetes.io/serviceaccount/token}
     tls_config: &authority {ca_file: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt}
     kubernetes_sd_configs: [{role: node}]
+    relabel_configs: &node [{source_labels: [__meta_kubernetes_node_name], target_label: node}]
   # traffic and errors of each machine's ports; cAdvisor reports them for the root cgroup
   - job_name: ports
     scheme: https
@@ -16,6 +27,7 @@ scrape_configs:
     authorization: *token
     tls_config: *authority
     kubernetes_sd_configs: [{role: node}]
+    relabel_configs: *node
     metric_relabel_configs:
       - {source_labels: [__name__, id], regex: "container_network_.+;/", action: keep}
       - {source_labels: [interface], regex: lxc.*, action: drop}  # Cilium's, one for each pod
@@ -28,6 +40,12 @@ scrape_configs:
         namespaces: {names: [default]}
     relabel_configs:
       - {source_labels: [__meta_kubernetes_service_name], regex: kubernetes, action: keep}
+  - job_name: argo-cd
+    kubernetes_sd_configs:
+      - role: endpointslice
+        namespaces: {names: [argocd]}
+    relabel_configs:
+      - {source_labels: [__meta_kubernetes_service_name], regex: argocd-metrics, action: keep}
   # every pod with the annotation prometheus.io/scrape: "true"
   - job_name: pods
     kubernetes_sd_configs: [{role: pod, attach_metadata: {namespace: true}}]

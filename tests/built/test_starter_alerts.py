@@ -16,7 +16,7 @@ import yaml
 
 from homelab.artefacts import starter
 from homelab_tools.lab.recipes import golang
-from homelab_tools.lab.recipes.parts import CERT_MANAGER, image_version
+from homelab_tools.lab.recipes.parts import ARGO_CD, CERT_MANAGER, image_version
 from tests.built.programs import lend
 from tests.built.test_graphs_and_load import (
     CONTROLLERS,
@@ -134,3 +134,18 @@ def test_a_friends_pod_is_not_measured(plane):
         for state in ("activeTargets", "droppedTargets")
     }
     assert "friends" in found["droppedTargets"] - found["activeTargets"]
+
+
+def test_the_alert_for_applications_has_the_names_of_argo_cds_source():
+    source = Path(golang.describe(ARGO_CD, image_version("argocd"))["Dir"])
+    code = (source / "controller/metrics/metrics.go").read_text()
+    rule = re.search(r"by \((\w+)\) \((argocd_\w+)\{(\w+)", read("alerts.yaml"))
+    assert all(f'"{name}"' in code for name in rule.groups())
+    service = re.search(r"regex: (argocd-[\w-]+)", read("settings.yaml"))[1]
+    objects = yaml.safe_load_all((source / "manifests/install.yaml").read_text())
+    (found,) = (one for one in objects if one["metadata"]["name"] == service)
+    assert found["spec"]["selector"] == {"app.kubernetes.io/name": "argocd-application-controller"}
+
+
+def read(name):
+    return (starter.FOLDER / "prometheus" / name).read_text()

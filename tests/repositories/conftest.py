@@ -8,12 +8,11 @@ import subprocess
 import pytest
 
 from homelab_tools.lab import debian, root
-from homelab_tools.lab.paths import cache_root
+from tests import seaweedfs
 from tests.unit.conftest import sandbox
 from tests.unit.operations.sandbox import Machine
 
 __all__ = ["sandbox"]
-SEAWEEDFS = "4.18"
 
 
 @pytest.fixture(scope="session", params=["bookworm", "trixie"])
@@ -46,10 +45,4 @@ def boot(sandbox, image, tmp_path):
 
 @pytest.fixture(scope="session")
 def weed():
-    """SeaweedFS's program, from conda-forge: Debian has no package of it."""
-    folder = cache_root() / f"seaweedfs-{SEAWEEDFS}"
-    if not (folder / "bin/weed").exists():
-        assert shutil.which("micromamba"), "this suite needs micromamba: mamba.readthedocs.io"
-        source = ("--override-channels", "-c", "conda-forge", f"seaweedfs={SEAWEEDFS}")
-        subprocess.run(["micromamba", "create", "-qy", "-p", folder, *source], check=True)
-    return folder / "bin/weed"
+    return seaweedfs.program()

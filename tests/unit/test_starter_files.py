@@ -152,6 +152,7 @@ def test_a_bundle_of_the_released_starter_serves_also_after_it_got_the_new_one(s
     site = site.replace(artefacts=Artefacts(source="bundle", base=str(tmp_path)))
     new = table.everything(site, manifest.EMPTY)
     changed = {"argo-cd", *(images.image(one).name for one in OLD_IMAGES)}
+    changed |= {"quay.io/prometheus/alertmanager", "quay.io/thanos/thanos"}  # it had neither
     old = {one.path for one in new if one.name not in changed}
     old |= {OLD_MANIFESTS, *(images.image(one).path for one in OLD_IMAGES)}
 

@@ -2,11 +2,14 @@
 
 ``python3 -I -c THIS FILE`` reads the answers of /api/v1/alerts, one in each line. It prints what is
 new and what is over, and writes ``FILE.new`` for the next run. It fails if no server has answered.
+It prints nothing while an Alertmanager sends the alerts.
 """
 
 import json
 import sys
 from pathlib import Path
+
+SENDS = "AlertmanagerSends"  # an alert of the starter's alertmanager/alerts.yaml
 
 
 def main() -> None:
@@ -15,6 +18,8 @@ def main() -> None:
     if not found:
         sys.exit(f"Prometheus does not answer: {' '.join(answers)[:500]}")
     sent = json.loads((file.read_text() if file.exists() else "") or "{}")
+    if any(alert["labels"]["alertname"] == SENDS for alerts in found for alert in alerts):
+        found, sent = [], {}
     firing = {}
     for alert in (alert for alerts in found for alert in alerts):
         key = json.dumps(alert["labels"], sort_keys=True)  # the text may have a number that changes

@@ -31,7 +31,9 @@ POSTGRESQL = "usr/lib/postgresql/17/bin"
 def differences() -> list[str]:
     """A line for each image whose program is not of the version that the starter names."""
     others = INSTEAD | {"envoy": "the one that fits its Envoy Gateway"}
-    others |= dict.fromkeys(("valkey", "haproxy", "postgresql"), "the one of Debian 13")
+    others |= dict.fromkeys(
+        ("valkey", "haproxy", "postgresql", "alertmanager"), "the one of Debian 13"
+    )
     pins = sorted({*starter.images_of_argo_cd(), *starter.images_of_others()})
     names = {pin: pin.rpartition("/")[2].partition(":")[0] for pin in pins}
     return [
@@ -136,12 +138,12 @@ def _cloudnative_pg(sources: Sources) -> Recipe:
     return Recipe(fill, {"Entrypoint": ["/manager"], "User": "65532:65532"})
 
 
-def _debians(name: str, entrypoint: str) -> Callable[[Sources], Recipe]:
+def _debians(name: str, entrypoint: str, keep: tuple[str, ...] = ()) -> Callable[[Sources], Recipe]:
     """A program as Debian has it."""
 
     def recipe(_sources: Sources) -> Recipe:
         def fill(root: Path) -> None:
-            newer_debian(f"{name}-base", (name,), root)
+            newer_debian(f"{name}-base", (name,), root, keep)
 
         return Recipe(fill, {"Entrypoint": [entrypoint]})
 
@@ -158,6 +160,10 @@ RECIPES: dict[str, Callable[[Sources], Recipe]] = {
     "gateway": program("envoy-gateway"),
     "valkey": _debians("valkey-server", "/usr/bin/valkey-server"),
     "haproxy": _debians("haproxy", "/usr/sbin/haproxy"),
+    "alertmanager": _debians(
+        "prometheus-alertmanager", "/usr/bin/prometheus-alertmanager", ("prometheus",)
+    ),
+    "thanos": program("thanos"),
     "local-path-provisioner": program("local-path-provisioner"),
     "sops": _sops,
     "metrics-server": program("metrics-server", folder=""),

@@ -122,6 +122,7 @@ INSTEAD = {
     "argocd": "3.2.11",  # 3.2.12 does not compile; later modules lack their folder gitops-engine
     "gateway": "1.9.0",  # later ones need a newer Go
     "keycloak": "26.7.3",
+    "thanos": "0.42.4",  # later ones need a newer Go
 }
 
 
@@ -145,6 +146,8 @@ PLATFORM = (
     Part("prometheus", "github.com/prometheus/prometheus",
          "0.3{:0>2}.{}".format(*image_version("prometheus").split(".")[1:]),
          {"prometheus": "cmd/prometheus"}, 200, tags="remove_all_sd,enable_kubernetes_sd"),
+    Part("thanos", "github.com/thanos-io/thanos", image_version("thanos"), {"thanos": "cmd/thanos"},
+         300, tags="netgo,slicelabels"),
     Part("node-exporter", "github.com/prometheus/node_exporter", image_version("node-exporter"),
          {"node-exporter": ""}, 30),
     Part("cloudnative-pg", CLOUDNATIVE_PG, image_version("cloudnative-pg"),

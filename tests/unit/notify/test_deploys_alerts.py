@@ -8,6 +8,7 @@ import sys
 from pathlib import Path
 
 from homelab import shell
+from homelab.artefacts import starter
 
 PROGRAM = shell.python("deploys/notify/programs/compare_alerts.py")
 
@@ -58,3 +59,12 @@ def test_pending_is_neither_new_nor_over(tmp_path):
     file, pending = tmp_path / "alerts.json", answer("w1").replace("firing", "pending")
     said = [compare(file, one).stdout for one in (pending, answer("w1")) * 2 + (answer(),)]
     assert said == ["\n", "w1 is not ready\n", "\n", "\n", "over: w1 is not ready\n"]
+
+
+def test_nothing_is_sent_while_alertmanager_does_it(tmp_path):
+    file, both = tmp_path / "alerts.json", answer("w1", "w2")
+    sends = both.replace("MachineDown", "AlertmanagerSends", 1)
+    assert "alert: AlertmanagerSends\n" in (starter.FOLDER / "alertmanager/alerts.yaml").read_text()
+    assert compare(file, answer("w1")).stdout == "w1 is not ready\n"
+    assert compare(file, both, sends).stdout == "\n"
+    assert compare(file, both).stdout == "w1 is not ready\nw2 is not ready\n"
