@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from deploys.kubeadm.documents.kubeadm_config import CONTROL_PLANE
 from homelab import private_folder
 from homelab.site import Site
 from homelab_tools.conformance import results
@@ -17,7 +18,6 @@ from homelab_tools.conformance.programs import Programs
 from homelab_tools.conformance.selections import Selection
 
 READY = "2m"  # for nodes and the system's pods, before the first test; upstream waits half an hour
-CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 # Ginkgo's lines without colours: reporters/default_reporter.go
 TOTAL = re.compile(r"^Will run (\d+) of", re.MULTILINE)
 ENDED = re.compile(r"^[•↺](?: \[([A-Z]+)\])?", re.MULTILINE)

@@ -17,6 +17,7 @@ from homelab.site import Backup, derived
 from operations.etcd import PKI
 from operations.kubeadm import SHARED_PKI
 from operations.layer import apply_script, pack_documents
+from tests import seaweedfs
 from tests.built.programs import real_program
 from tests.unit.documents.document_sites import lab
 from tests.unit.operations.etcd_cluster import make_certificates
@@ -150,8 +151,8 @@ def test_s3(weed, rack):
     ]
     (rack.home / "s3.json").write_text(json.dumps({"identities": identities}))
     rack.here(
-        f"mkdir data; setsid {weed} server -dir=data -ip=127.0.0.1 -s3 -s3.config=s3.json "
-        "-master.telemetry=false -master.volumeSizeLimitMB=64 -volume.max=40 >log 2>&1 </dev/null &"
+        f"mkdir data; setsid {weed} server -dir=data -ip=127.0.0.1 -s3.config=s3.json "
+        f"{seaweedfs.OPTIONS} >log 2>&1 </dev/null &"
     )
     server = "http://127.0.0.1:8333"
     wait_until(lambda: rack.sandbox.run("curl", server).code == 0, "SeaweedFS answers", 120)
