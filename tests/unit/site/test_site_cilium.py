@@ -106,5 +106,8 @@ def test_what_needs_bpf_masquerading_waits_for_the_end_of_a_migration():
     assert [fault.fix for fault in check(site, "rack.py")] == ["add it after the migration"]
 
 
-def test_drift_expects_what_the_chart_forces_for_the_gateway_api():
-    assert config(with_values({"gatewayAPI": ON}))["bpf-lb-sock-hostns-only"] == "true"
+def test_drift_and_check_expect_what_the_chart_forces_for_the_gateway_api(capsys):
+    site = with_values({"gatewayAPI": ON})
+    assert config(site)["bpf-lb-sock-hostns-only"] == "true"
+    Console(width=200).print(overview(site))
+    assert "only from the machines " in capsys.readouterr().out
