@@ -39,6 +39,12 @@ spec:
         variables.spec.type in ['ClusterIP', 'ExternalName'] && !has(variables.spec.externalIPs)
     - message: a friend's pod displaces no others; remove priorityClassName
       expression: "!variables.newPod || variables.spec.?priority.orValue(0) <= 0"
+    # On a control plane, a volume could fill etcd's disk. Kubernetes adds these two to each pod.
+    - message: a friend's pod stays off machines with a taint; remove its tolerations
+      expression: >-
+        request.kind.kind != 'Pod' || variables.spec.?tolerations.orValue([]).all(one,
+        one.?key.orValue('') in ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'] ||
+        oldObject != null && one in dyn(oldObject.spec).?tolerations.orValue([]))
     - message: an update of the machine would wait for this pod; set terminationGracePeriodSeconds to 60 or less
       expression: "!variables.newPod || variables.spec.terminationGracePeriodSeconds <= 60"
     - message: an update of the machine would wait for this pod; remove its finalizers

@@ -38,6 +38,7 @@ CONTROLLERS = """kube-controller-manager --kubeconfig=/root/.kube/config --leade
 FRIEND = "kubectl --as=login:ann --as-group=login:friends -n friends"
 ARGO_CD = f"kubectl --as={keep_data.ARGO_CD}"
 CONTAINER = {"name": "web", "image": "web"}
+CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 PORTS = [{"port": 80}]
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
 DATABASES = """
@@ -114,6 +115,8 @@ def keeps_data(plane):
         (limited(memory="0"), "minimum memory"),
         (pod(hostNetwork=True), "PodSecurity"),
         (pod(priorityClassName="system-node-critical"), "displaces"),
+        (pod(tolerations=[{"key": CONTROL_PLANE, "operator": "Exists"}]), "its tolerations"),
+        (pod(tolerations=[{"operator": "Exists"}]), "its tolerations"),
         (pod(terminationGracePeriodSeconds=9999), "60 or less"),
         (pod({"finalizers": ["example.org/stay"]}), "finalizers"),
     ],
@@ -130,6 +133,9 @@ def test_a_friend_runs_an_application_and_keeps_the_limits(plane):
     assert "memory: 512Mi" in plane.does(f"{FRIEND} label pod one a=b -o yaml")
     change = json.dumps({"spec": {"externalIPs": ["192.168.0.1"]}})
     assert "external IP" in plane.sh(f"{FRIEND} patch service one -p '{change}'").err
+    later = [{"op": "add", "path": "/spec/tolerations/-", "value": {"operator": "Exists"}}]
+    patch = f"{FRIEND} patch pod one --type=json -p '{json.dumps(later)}'"
+    assert "its tolerations" in plane.sh(patch).err
     limits = "namespace,quota,limitrange,networkpolicy friends"
     for words in (f"delete {limits}", f"label {limits} a=b"):
         assert plane.sh(f"{FRIEND} {words}").err.count("(Forbidden)") == 4

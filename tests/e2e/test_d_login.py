@@ -173,6 +173,8 @@ def test_friends_can_log_in_again_after_a_machine_died(
     rig: Rig, platform: Platform, friend: str
 ) -> None:
     """The machine with the database's primary. Half of all other pods were there, too."""
+    ready = "-n login get statefulset keycloak -o jsonpath={.status.readyReplicas}"
+    wait_for([platform.prints(ready, "2")], SYNCED_S)
     get = "-n login get clusters.postgresql.cnpg.io database -o jsonpath={.status.currentPrimary}"
     get = f"-n login get pod {platform.kubectl(get).strip()} -o jsonpath={{.spec.nodeName}}"
     dead = platform.kubectl(get).strip()

@@ -102,7 +102,7 @@ def test_another_machine_takes_over_with_the_data(rig: Rig, platform: Platform) 
     try:
         seconds = wait_for([answers(platform, "set word after", "OK")], PATIENCE_S)
         print(f"valkey accepted writes {seconds:.0f} s after {dead} with its primary had died")
-        assert ask(platform, "get last") == "word"
+        wait_for([answers(platform, "get last", "word")], PATIENCE_S)  # a CoreDNS may be dead too
     finally:
         rig.lab.start(dead)
     ready = "-n valkey get statefulset valkey -o jsonpath={.status.readyReplicas}"
