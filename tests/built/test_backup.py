@@ -17,7 +17,7 @@ from nacl.secret import SecretBox
 
 from deploys.backup import documents, look, restore
 from deploys.backup.names import NOT_PRUNED, PROGRAMS, RESTIC
-from deploys.backup.programs import etcd_file
+from deploys.backup.programs import Failure, etcd_file, etcd_space
 from deploys.backup.programs.environment import FILE, Credentials
 from deploys.backup.released import INVENTORY, archived_files, backup_layer
 from deploys.kubeadm.documents import apiserver
@@ -287,7 +287,11 @@ def test_a_corrupt_etcd_is_not_saved(plane: Machine, alarms: list[str]) -> None:
     for alarm in alarms:
         raise_alarm(plane, alarm)
     assert "etcd on cp1 is not healthy" in back_up(plane)
+    assert "the alarm CORRUPT" in plane.sh(f"{PROGRAMS['backup']} --without-quorum").err
     assert not list(plane.path(f"{REPOSITORY}/snapshots").iterdir())
+    plane.does(f"{CTL} snapshot save /opt/saved.db")
+    with pytest.raises(Failure, match="the alarm CORRUPT"):  # as in a restore, before the wipe
+        etcd_space.make_room(plane.path("/opt/saved.db"))
 
 
 def test_a_full_etcd_without_a_quorum_is_not_saved(plane: Machine) -> None:

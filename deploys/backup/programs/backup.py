@@ -25,6 +25,7 @@ FULL = (
     "the backup is made, but etcd has no space and takes no writes. No old backup is deleted until "
     "that is repaired: docs/failures.md#etcd-has-no-space"
 )
+CORRUPT = "no backup: etcd has the alarm CORRUPT: docs/backup.md#when-etcd-has-an-alarm"
 
 
 class NothingToSave(Failure):
@@ -114,6 +115,8 @@ def _save(settings: Settings, restic: Restic, quorum: bool, *tags: str) -> tuple
             made = archive.collect(settings, folder)
         if not made.objects:
             raise NothingToSave(f"no backup: etcd on {settings.machine} is empty")
+        if etcd_space.was_corrupt(folder / archive.ETCD):
+            raise Failure(CORRUPT)
         full = etcd_space.was_full(folder / archive.ETCD)
         tags = (*catalogue.tags(made.cluster, made.ca), *tags)
         with plane.explained("no backup: restic could not write to the repository"):

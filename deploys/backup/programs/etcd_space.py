@@ -18,7 +18,8 @@ from .etcd_file import BRANCH, HEADER
 from .settings import Settings
 
 ROOM = 2**31 - 2**25  # etcd's default quota, less what a new cluster writes
-NOSPACE = b"\x10\x01"  # the end of a key in the bucket "alarm": etcdserverpb.AlarmMember
+# the end of a key in the bucket "alarm": etcdserverpb.AlarmMember
+NOSPACE, CORRUPT = b"\x10\x01", b"\x10\x02"
 PAGE, LEAF, META, BUCKET = 4096, 2, 4, 1
 MAGIC, VERSION, NO_FREELIST = 0xED0CDAED, 2, 2**64 - 1
 
@@ -35,12 +36,22 @@ def is_full(settings: Settings) -> bool:
 
 
 def was_full(file: Path) -> bool:
-    alarms = etcd_file.buckets(file).get(b"alarm", ())
-    return any(key.endswith(NOSPACE) for key, _ in alarms)
+    return _has_alarm(file, NOSPACE)
+
+
+def was_corrupt(file: Path) -> bool:
+    """Such a snapshot passes all checks of etcdutl, and the restored etcd takes no writes."""
+    return _has_alarm(file, CORRUPT)
+
+
+def _has_alarm(file: Path, alarm: bytes) -> bool:
+    return any(key.endswith(alarm) for key, _ in etcd_file.buckets(file).get(b"alarm", ()))
 
 
 def make_room(file: Path) -> None:
     """If this verified snapshot has the alarm, leave that out, and all old revisions."""
+    if was_corrupt(file):
+        raise Failure("it was made while etcd had the alarm CORRUPT. Restore an older backup")
     if not was_full(file):
         return
     buckets: dict[bytes, Iterable[Item]] = {**etcd_file.buckets(file)}
