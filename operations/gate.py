@@ -17,6 +17,7 @@ from operations import post_mortem
 from operations.condition import Condition, conditions_function, with_limit
 from operations.step import or_else, step_script
 
+IMAGES_S = 900  # for every node to pull some 700 MB of images over a home's internet connection
 STEPS: set[str | None] = set()  # pyinfra's hashes of gates; it counts their waiting as a change
 
 

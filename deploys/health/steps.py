@@ -49,7 +49,9 @@ def verify_control_plane(run: Run) -> None:
 
 def verify_cluster(run: Run) -> None:
     """Wait until the cluster is healthy, then test its traffic. Called on the anchor only."""
-    planes = len(derived.control_planes(run.site))
+    planes, seconds = len(derived.control_planes(run.site)), run.site.timings.gate_s
+    if run.snapshot:  # its release is there, so helm has not waited for the images
+        seconds = max(seconds, gate.IMAGES_S)
     gate.pass_gate(
         name="Health: gate",
         gate="health",
@@ -60,7 +62,7 @@ def verify_cluster(run: Run) -> None:
             conditions.serving_certificates(run.site),
             conditions.system_pods(),
         ],
-        seconds=run.site.timings.gate_s,
+        seconds=seconds,
     )
     health.prove_traffic(
         name="Health: pods of every node reach each other and a new Service",

@@ -6,7 +6,6 @@ import shlex
 
 from pyinfra import host
 
-from deploys.cilium.steps.pod_network import IMAGES_S
 from deploys.platform import documents as platform
 from deploys.platform import operations as argo_cd
 from deploys.runtime.steps import pin_artefacts
@@ -27,7 +26,7 @@ def install_platform(run: Run) -> None:
     Everything else is declared in the Git repository, so a deploy never changes it.
     """
     site = run.site
-    folder, seconds = derived.out_folder(site), max(IMAGES_S, site.timings.gate_s)
+    folder, seconds = derived.out_folder(site), max(gate.IMAGES_S, site.timings.gate_s)
     (manifests,) = pin_artefacts(site, (starter.manifests(location.manifest(site)),))
     objects.set_objects(
         name="Platform: no commit deletes data",

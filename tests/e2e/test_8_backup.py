@@ -19,7 +19,7 @@ from tests.e2e.support import looking
 from tests.e2e.support.blank import replace_machines
 from tests.e2e.support.drift import SETTLED_S, until_clean
 from tests.e2e.support.health import wait_until_healthy
-from tests.e2e.support.pyinfra import Running, changes, deploy
+from tests.e2e.support.pyinfra import DEPLOY_S, Running, changes, deploy
 from tests.e2e.support.rig import Rig
 
 pytestmark = pytest.mark.usefixtures("healthy")
@@ -140,7 +140,8 @@ def test_the_commands_save_and_restore_a_cluster_whose_etcd_has_no_space(rig: Ri
     said = looking.homelab(rig, "backup", "--only", "cluster")
     assert "etcd has no space" in said
     made = re.search(r"snapshot (\w{8})", said)[1]
-    looking.homelab(rig, "restore", "--snapshot", made, "--cluster", rig.site.name, "-y")
+    words = ("--snapshot", made, "--cluster", rig.site.name, "-y")
+    looking.homelab(rig, "restore", *words, timeout=DEPLOY_S)
     wait_until_healthy(rig)
     assert rig.root(first, SECRET) == "YmVmb3Jl"  # "before"
     assert "created" in rig.root(first, write)

@@ -100,6 +100,7 @@ def test_a_restore_begins_with_the_backup(tmp_path: Path) -> None:
     found["cp1"].insert(
         0, (f"cat {FOLDER}/encryption.yaml", apiserver.encryption(site, "b2xk").text)
     )
+    found["cp1"].insert(0, ("else echo open; fi", "open"))
     for answer in found.values():
         answer[:0] = answers.NO_FILES
     ran = restore(tmp_path, found, "snapshot=latest", "cluster=lab", how=("-y", "-vvv"))
@@ -120,6 +121,8 @@ def test_a_restore_begins_with_the_backup(tmp_path: Path) -> None:
         "Restore: forget the chosen backup",
     ]
     assert [name for name in steps if name in wanted] == wanted
+    (gate,) = (command for command in ran.executed["cp1"] if "gate=health" in command.lower())
+    assert "seconds=900" in gate.lower()  # blank machines pull all images meanwhile
     kept = tmp_path / ".homelab/lab/restic.env"
     first, second = kept.read_text().splitlines()
     assert first == f"RESTIC_PASSWORD={PASSWORD}"

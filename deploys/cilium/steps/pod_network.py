@@ -18,9 +18,8 @@ from homelab.site import derived
 from homelab.site.model import Site
 from operations import controller, objects
 from operations.artefacts import Pinned
+from operations.gate import IMAGES_S
 from operations.run import Run
-
-IMAGES_S = 900  # for every node to pull some 700 MB of images over a home's internet connection
 
 
 def install_cilium(run: Run) -> None:

@@ -10,9 +10,9 @@ from homelab_tools.lab.paths import REPO
 from tests.e2e.support.rig import INVENTORY
 
 
-def homelab(rig, *words, code=0):
+def homelab(rig, *words, code=0, timeout=600):
     done = subprocess.run(
-        [*python("homelab_tools.cli"), *map(str, words)], cwd=REPO, timeout=600, text=True,
+        [*python("homelab_tools.cli"), *map(str, words)], cwd=REPO, timeout=timeout, text=True,
         env={**os.environ, **rig.environment, "HOMELAB_INVENTORY": str(INVENTORY)},
         stdin=subprocess.DEVNULL, capture_output=True,
     )  # fmt: skip
