@@ -129,9 +129,17 @@ def _of_restic_env(site: Site) -> list[str]:
         return []
     file = credentials.password_file(site)
     try:
-        return [f"{file}: {text}" for text in credentials.warnings(credentials.read_file(file))]
+        text = credentials.read_file(file)
     except Failure as failure:
         return [f"the deploy will refuse {failure}"]
+    found = [f"{file}: {warning}" for warning in credentials.warnings(text)]
+    try:
+        whole = credentials.complete(text, credentials.needed(site.backup), file)
+        if site.backup.volumes and text:
+            credentials.of_volumes(whole, site.backup)
+    except Failure as failure:
+        found.append(f"unless a control plane has that line, the deploy will stop: {failure}")
+    return found
 
 
 def _missing_in_lock(site: Site) -> str:

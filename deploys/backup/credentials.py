@@ -69,6 +69,11 @@ def merge(text: str, other: str, file: str) -> str:
     return text + "".join(f"{line.text}\n" for line in lines if line.name not in present)
 
 
+def needed(backup: Backup | None) -> list[str]:
+    """The names of the repositories' passwords."""
+    return [CLUSTER, VOLUMES] if backup and backup.volumes else [CLUSTER]
+
+
 def complete(text: str, needed: Iterable[str], file: Path) -> str:
     """``text`` with all passwords ``needed``. Failure if a line may be meant as one of them."""
     for name in (name for name in needed if name not in values(text)):
@@ -119,6 +124,8 @@ def warnings(text: str) -> Iterator[str]:
             yield f"line {line.number} is no known variable of restic's, so workers don't get it"
         elif line.value != found[line.name]:
             yield f"line {line.number} does not count: a later line has another {line.name}"
+        if line.value.startswith("$") and line.value[1:].strip("{}") in found:
+            yield f"line {line.number} has another line's name as its value: write the value itself"
         twin = VOLUMES if line.name == CLUSTER else f"VOLUMES_{line.name}"
         if re.search("PASSWORD|KEY$", line.name) and found.get(twin) == line.value:
             yield f"every node gets {twin}, which is the same as {line.name}; change one of them"

@@ -35,9 +35,7 @@ def read_environment(site: Site) -> str:
     A control plane that does not answer ends the run: a second password would open no backup.
     """
     file, copy = credentials.password_file(site), f"{documents.CLUSTER_FOLDER}/restic.env"
-    needed = [credentials.CLUSTER]
-    if site.backup and site.backup.volumes:
-        needed.append(credentials.VOLUMES)
+    needed = credentials.needed(site.backup)
     with _refusing():
         text = credentials.read_file(file)
         for plane in derived.control_planes(site):
