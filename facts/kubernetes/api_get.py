@@ -64,7 +64,7 @@ NEEDED: dict[str, Any] = {
     "Deployment": _WORKLOAD,
     "StatefulSet": {"metadata": _NAME, "spec": {"replicas": keep}, "status": keep},
     "Job": {"metadata": _NAME},
-    "Namespace": {"metadata": {"name": keep}},
+    "NamespaceList": {"metadata": {"name": keep}},  # of a single one, facts need the marks too
 }  # fmt: skip
 
 

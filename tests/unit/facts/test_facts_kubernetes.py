@@ -6,6 +6,7 @@ import json
 
 import pytest
 
+from facts import platform
 from facts.kubernetes import api_get, kubeadm_state, kubelet, pods
 from tests.unit.facts.fact_captures import capture
 
@@ -88,3 +89,10 @@ def test_finished_pods_are_left_out(phase: str, left_out: int) -> None:
     found = pods.parse([first, json.dumps(api_get.keep_needed(listed)), *rest]).pods
     assert found is not None
     assert len(found) == len(listed["items"]) - left_out
+
+
+def test_a_single_namespace_keeps_the_marks_that_facts_read():
+    marks = {"annotations": {platform.INSTALLED: "3.6.6"}, "labels": {"a": "b"}}
+    kept = api_get.keep_needed({"kind": "Namespace", "metadata": {"name": "argocd", **marks}})
+    assert platform.parse(["@@ask namespace", json.dumps(kept), "@@answer 0 "]).installed == "3.6.6"
+    assert kept["metadata"]["labels"] == marks["labels"]
