@@ -19,7 +19,9 @@ def spread_dns(run: Run) -> None:
     """Move one of CoreDNS's pods: at first both run on the first control plane."""
     if run.site.kubernetes.coredns and len(derived.nodes(run.site)) > 1:
         dns.spread_dns(
-            name="Health: CoreDNS on more than one machine", seconds=run.site.timings.gate_s
+            name="Health: CoreDNS on more than one machine",
+            seconds=run.site.timings.gate_s,
+            restored=bool(run.snapshot),
         )
 
 

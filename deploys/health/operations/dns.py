@@ -10,10 +10,11 @@ from pyinfra.api import FactBase, StringCommand, operation
 from operations.kubeadm import KUBECTL, OWN_KUBECTL
 from operations.step import AGAIN, step_script
 
-# Prints the node of each CoreDNS pod, one per line, without evicted ones.
+# Prints the node of each CoreDNS pod, one per line, without evicted and terminating ones.
 PLACES = (
     f"{KUBECTL} -n kube-system get pods -l k8s-app=kube-dns --field-selector=status.phase=Running "
-    "-o jsonpath='{range .items[*]}{.spec.nodeName}{\"\\n\"}{end}'"
+    "-o go-template='{{range .items}}{{if not .metadata.deletionTimestamp}}"
+    "{{println .spec.nodeName}}{{end}}{{end}}'"
 )
 
 
@@ -37,14 +38,14 @@ class DnsPlaces(FactBase[frozenset[str]]):
 
 
 @operation()
-def spread_dns(seconds: int) -> Generator[StringCommand, None, None]:
+def spread_dns(seconds: int, restored: bool = False) -> Generator[StringCommand, None, None]:
     """Restart CoreDNS if one machine runs all of its pods; the new pods go to different machines.
 
     The rule that separates them is in deploys/kubeadm/documents/patches.py, and applies to pods of
     the same revision. The script checks the pods' nodes again before the restart, and fails if the
-    API does not answer.
+    API does not answer. ``restored``: the backup's pods may be about to be replaced.
     """
-    if len(host.get_fact(DnsPlaces)) > 1:
+    if not restored and len(host.get_fact(DnsPlaces)) > 1:
         host.noop("CoreDNS runs on more than one machine")
         return
     rollout = f"{OWN_KUBECTL} -n kube-system rollout"

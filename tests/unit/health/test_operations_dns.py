@@ -61,3 +61,13 @@ def test_nothing_is_restarted_without_an_answer(
     assert said.code != 0
     assert "/run/places" in said.err
     assert "restart" not in machine.read("/run/asked")
+
+
+def test_after_a_restore_the_places_count_only_when_the_rollout_has_ended(machine, monkeypatch):
+    """The backup's pods are on two workers, and their successors begin on one control plane."""
+    machine.program("kubectl", KUBECTL + "printf 'x1\\nx1\\n' >/run/places\n")
+    machine.write("/run/places", "x2\nx3\n")
+    monkeypatch.setattr(dns, "host", Host(machine))
+    (command,) = dns.spread_dns._inner(seconds=77, restored=True)
+    machine.does(command.get_raw_value())
+    assert "rollout restart" in machine.read("/run/asked")
