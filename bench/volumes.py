@@ -50,7 +50,8 @@ repository in the page cache.
 Plain restic is `restic backup FOLDER`, which stops nothing and so gives no consistent copy, and
 `restic restore --verify latest` into an empty folder, then `sync -f`. The smallest size has two
 more rows: restic without `--verify`, and a restore over data, where only the toolkit saves the
-replaced data and reads it back.
+replaced data and reads it back. If more than about 30 MB have changed, the toolkit runs restic
+twice, so that the pod stands still only for the second run.
 """
 Figure = dict[str, float]
 
