@@ -240,7 +240,12 @@ def _pod_network(site: Site) -> str:
     kubernetes = site.kubernetes
     cni = "cilium" if kubernetes.cni == "cilium" else "cni-plugins"
     proxy = "kube-proxy" if kubernetes.kube_proxy else "no kube-proxy"
-    return f"{_version(site, cni)}, {proxy}{', Hubble' if kubernetes.hubble else ''}"
+    parts = {
+        "Hubble": kubernetes.hubble,
+        "WireGuard": derived.has_wireguard(site),
+        f"mesh with {', '.join(peer.name for peer in site.peers)}": site.peers,
+    }
+    return ", ".join([_version(site, cni), proxy, *(name for name in parts if parts[name])])
 
 
 def _node_port_sources(site: Site) -> str:

@@ -18,7 +18,7 @@ from cryptography.hazmat.primitives.ciphers.aead import AESSIV
 from deploys.backup import credentials
 from deploys.backup.programs import Failure
 from homelab import installation, shell
-from homelab.site import derived
+from homelab.site import derived, peers
 from homelab.site.model import Site
 
 FILE = "controller.json"
@@ -81,6 +81,8 @@ def too_large(site: Site, inventory: Path) -> list[str]:
 
 def _paths(site: Site, inventory: Path) -> list[str]:
     found = [inventory, *map(inventory.with_suffix, BESIDE), *_opened_by(inventory.absolute())]
+    for peer in peers.files(site, inventory):
+        found += [peer, *_opened_by(peer.absolute())]
     found += [derived.out_folder(site) / name for name in ("age.txt", "argo-cd-password")]
     named = {site.notify, site.health_check, *_backup_keys(site), *personal_keys(site)}
     named |= {f"{key}{end}" for key in personal_keys(site) for end in (".pub", "-cert.pub")}

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from datetime import timedelta
+
+from cryptography import x509
 
 from deploys.cilium.documents.cilium_config import compare, images
+from facts.kubernetes.addons import MESH_CA
 from facts.view import View
 from homelab.documents import load_balancer
 from homelab.drift.finding import CLUSTER, Finding
+from homelab.site import derived
 
 
 def cluster_findings(view: View) -> Iterator[Finding]:
@@ -20,6 +25,7 @@ def cluster_findings(view: View) -> Iterator[Finding]:
     if read.load_balancer is not None:
         for subject, expected, actual in load_balancer.compare(view.site, read.load_balancer):
             yield Finding("cilium.config", CLUSTER, subject, expected, actual)
+    yield from _of_mesh_ca(view, (read.settings or {}).get(MESH_CA))
     workloads = read.workloads or {}
     for workload in (workloads[name] for name in images(view.site) if name in workloads):
         if workload.ready < workload.wanted:
@@ -28,6 +34,19 @@ def cluster_findings(view: View) -> Iterator[Finding]:
         elif not workload.settled:
             yield Finding("cilium.not-ready", CLUSTER, workload.name, "all pods are up to date",
                           "some pods are outdated")  # fmt: skip
+
+
+def _of_mesh_ca(view: View, stored: Mapping[str, str] | None) -> Iterator[Finding]:
+    """Only a deploy renews it. ``stored``: the data of its ConfigMap, None if that is unread."""
+    if stored is None or not derived.has_peers(view.site):
+        return
+    try:
+        end = x509.load_pem_x509_certificate(stored["ca.crt"].encode()).not_valid_after_utc
+    except (KeyError, ValueError):
+        yield Finding("cilium.config", CLUSTER, MESH_CA, "the mesh's CA", "no certificate")
+        return
+    if end - view.now < timedelta(days=365):
+        yield Finding("cilium.mesh-ca", CLUSTER, MESH_CA, "valid for a year", f"ends on {end:%F}")
 
 
 OF_MACHINE = ()

@@ -15,6 +15,8 @@ RULES = {
                           "until they restart", CLUSTER, "Cilium, one node at a time"),
     "cilium.image": Rule("pod network", C, "undeclared software handles all packets of the pods",
                          f"run {CLUSTER}", CLUSTER, "Cilium, one node at a time"),
+    "cilium.mesh-ca": Rule("pod network", H, "the clusters of the mesh lose each other when their "
+                           "CA expires", f"run {CLUSTER}", CLUSTER, "the mesh's API server"),
     "cilium.missing": Rule("pod network", C, "new pods get no network",
                            f"run {CLUSTER}", CLUSTER, "Cilium, one node at a time"),
     "cilium.not-ready": Rule("pod network", H, "on some nodes, pods have no network or an outdated "

@@ -29,6 +29,7 @@ TRIAL_S = 30
 WATCH_S = 5
 WATCH = "homelab-firewall-watch.service"
 
+PEERS: tuple[Source, ...] = ("peers", "peer_pods")
 MATCH = {
     "tcp": "tcp dport {number}",
     "udp": "udp dport {number}",
@@ -83,7 +84,7 @@ def ruleset(site: Site, machine: Machine) -> str:
     """The nftables table, from the port table."""
     table = [port for port in ports(site, machine) if port.protocol in MATCH]
     used = dict.fromkeys(name for port in table for name in sorted(port.sources))
-    used |= dict.fromkeys(("nodes", "pods"))
+    used |= dict.fromkeys(("nodes", "pods", *PEERS))
     known = {name: addresses(site, name) for name in used if name not in ("world", "local")}
     allowed = "".join(
         _rule(port, source)
@@ -104,7 +105,7 @@ def ruleset(site: Site, machine: Machine) -> str:
 
 def closed_ruleset(site: Site, machine: Machine) -> str:
     """The table for a machine whose rules are damaged: it accepts SSH and the site's machines."""
-    names: tuple[Source, ...] = ("admin", "nodes", "pods", "subnet")
+    names: tuple[Source, ...] = ("admin", "nodes", "pods", "subnet", *PEERS)
     known = {name: addresses(site, name) for name in names}
     ssh = "".join(
         f"\t\tip saddr @{name} tcp dport {machine.ssh_port} accept\n"
@@ -197,17 +198,19 @@ def _node_port_rules(table: list[Port]) -> str:
 
 
 def _forward_chain(site: Site, machine: Machine) -> str:
-    """The chain for forwarded packets. Only nodes and pods can reach pods and Services directly; a
-    machine without pods forwards nothing."""
+    """The chain for forwarded packets. Only nodes and pods, also those of a mesh, can reach pods
+    and Services directly; a machine without pods forwards nothing."""
     if not forwarded_ports(machine):
         policy, rule = "drop", ""
     else:
         policy = "accept"
         inside = ", ".join((*derived.pod_ranges(site), site.network.service_cidr))
+        sources = ("nodes", "pods", *(PEERS if site.peers else ()))
+        others = "".join(f"ip saddr != @{source} " for source in sources)
         rule = (
             "\t\tct state established,related accept\n"
             "\t\tmeta nfproto ipv6 drop\n"
-            f"\t\tip saddr != @nodes ip saddr != @pods ip daddr {{ {inside} }} counter drop\n"
+            f"\t\t{others}ip daddr {{ {inside} }} counter drop\n"
         )
     return (
         f"\n\tchain forward {{\n\t\ttype filter hook forward priority filter; policy {policy};\n"

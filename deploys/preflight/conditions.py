@@ -84,7 +84,7 @@ def cilium_kernel(view: View) -> Iterator[Problem]:
     for option in (option for option in ALWAYS if option in lacks):
         yield view.problem("kernel for Cilium", f"{kernel} lacks CONFIG_{option}",
                            "Boot Debian's standard kernel, linux-image-amd64.")
-    for value, need in needs(view.site.kubernetes.cilium_values):
+    for value, need in needs(derived.own_cilium_values(view.site)):
         old = _kernel(view) < need.version
         if old or need.option in lacks:
             what = "at least Linux {}.{}".format(*need.version) if old else f"CONFIG_{need.option}"

@@ -19,9 +19,10 @@ from homelab.paths import CILIUM_CONFIG
 _WORKLOADS = {
     name: f"/apis/apps/v1/namespaces/kube-system/{name}" for name in ("daemonsets", "deployments")
 }
+MESH_CA = "configmap/cilium-root-ca.crt"
 _SETTINGS = {
     name: f"/api/v1/namespaces/kube-system/{name.replace('/', 's/')}"
-    for name in ("configmap/coredns", "configmap/kube-proxy", "service/kube-dns")
+    for name in ("configmap/coredns", "configmap/kube-proxy", "service/kube-dns", MESH_CA)
 }
 PATHS = {
     **_WORKLOADS,

@@ -24,6 +24,7 @@ CILIUM = "quay.io/cilium"
 HUBBLE = tuple(f"{CILIUM}/hubble-{part}" for part in ("relay", "ui", "ui-backend"))
 CILIUMS = tuple(f"{CILIUM}/{part}" for part in ("cilium", "operator-generic"))
 ENVOY = f"{CILIUM}/cilium-envoy"
+MESH = f"{CILIUM}/clustermesh-apiserver"
 
 
 def file(name: str, tag: str) -> str:
@@ -49,7 +50,9 @@ def needed_images(site: Site, manifest: Manifest | None = None) -> tuple[Artefac
     if site.kubernetes.coredns:
         found.append(_kubeadm_image(site, "coredns/coredns"))
     if site.kubernetes.cni == "cilium":
-        more = HUBBLE if site.kubernetes.hubble else ()
+        hubble = HUBBLE if site.kubernetes.hubble_ui else HUBBLE[:1]
+        more = hubble if site.kubernetes.hubble else ()
+        more += (MESH,) if derived.has_peers(site) else ()
         more += (ENVOY,) if site.kubernetes.envoy else ()
         found += [locked_image(site, name) for name in (*CILIUMS, *more)]
     if HEALTH in site.lock.images:  # a bundle of 222942a lacks it: the machines pull it
@@ -92,8 +95,11 @@ def repository(site: Site) -> str:
 
 def locked_image(site: Site, name: str) -> Artefact:
     """The image with the upstream name ``name``, with the lock file's tag and digest."""
+    implied = {HEALTH: BUSYBOX}  # older lock files lack these
+    if agent := site.lock.images.get(CILIUMS[0]):
+        implied[MESH] = agent.partition("@")[0]
     try:
-        tag, _, digest = {HEALTH: BUSYBOX, **site.lock.images}[name].partition("@")
+        tag, _, digest = {**implied, **site.lock.images}[name].partition("@")
     except KeyError:
         why, fix = "the lock file does not name it", "./nox -s lock -- INVENTORY"
         raise ArtefactError(f"no version of the image {name} is known", why, fix) from None

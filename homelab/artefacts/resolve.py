@@ -14,7 +14,7 @@ import yaml
 from homelab import versions
 from homelab.artefacts import kubeadm_images, table
 from homelab.artefacts.errors import ArtefactError
-from homelab.artefacts.images import BUSYBOX, CILIUMS, ENVOY, HEALTH, HUBBLE, REGISTRY
+from homelab.artefacts.images import BUSYBOX, CILIUMS, ENVOY, HEALTH, HUBBLE, MESH, REGISTRY
 from homelab.artefacts.releases import Numbers, Releases, parse_yaml
 from homelab.site.model import Lock
 
@@ -119,7 +119,7 @@ def _read_chart_images(chart: Path) -> dict[str, str]:
         with tarfile.open(chart) as archive:
             member = archive.extractfile("cilium/values.yaml")
             found = dict(_iterate_images(parse_yaml(member.read() if member else b"")))
-        return {name: found[name] for name in (*CILIUMS, *HUBBLE, ENVOY)}
+        return {name: found[name] for name in (*CILIUMS, *HUBBLE, ENVOY, MESH)}
     except (tarfile.TarError, LookupError, yaml.YAMLError) as error:
         what, why = f"{chart.name} has an unknown structure", repr(error)
         raise ArtefactError(what, why, "report it to the maintainers of this toolkit") from None

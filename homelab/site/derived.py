@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import ipaddress
 import re
+from collections.abc import Mapping
 from pathlib import Path
+from typing import Any
 
 from homelab.site.model import Backup, Machine, Role, Site
 
@@ -74,6 +76,27 @@ def is_dmz_host(site: Site, item: Machine) -> bool:
 
 def has_ceph(site: Site) -> bool:
     return any(item.data_disks for item in site.machines)
+
+
+def has_peers(site: Site) -> bool:
+    """Whether the site names other clusters of a mesh."""
+    return bool(site.mesh and site.mesh.peers)
+
+
+def own_cilium_values(site: Site) -> Mapping[str, Any]:
+    """``kubernetes.cilium_values``, with the values for which ``kubernetes.wireguard`` stands."""
+    values = site.kubernetes.cilium_values
+    given = values.get("encryption")
+    if not site.kubernetes.wireguard:
+        return values
+    own = given if isinstance(given, Mapping) else {}
+    return {**values, "encryption": {**own, "enabled": True, "type": "wireguard"}}
+
+
+def has_wireguard(site: Site) -> bool:
+    given = own_cilium_values(site).get("encryption")
+    is_on = isinstance(given, Mapping) and given.get("enabled") is True
+    return is_on and own_cilium_values(site)["encryption"].get("type") == "wireguard"
 
 
 def disk_key(name: str) -> str:

@@ -18,9 +18,10 @@ from homelab.site import derived
 from homelab.site.early import print_faults
 from homelab.site.fault import SiteError
 from homelab.site.inventory import names_with_role
-from homelab.site.load import loading, tidy
+from homelab.site.load import bound_names, loading, tidy
 from homelab.site.lock import require_lock, with_lock
 from homelab.site.model import Machine, Role, Site
+from homelab.site.peers import with_peers
 from homelab.site.rules.rule import suggest_name
 from homelab.site.spellings import choice
 from homelab.site.validate import check
@@ -60,6 +61,7 @@ def bind(site: Site, file: str) -> dict[Role, list[Host]]:
         site = with_lock(tidy(site, file), Path(file))
         if faults := check(site, file):
             raise SiteError(faults)
+        with_peers(site, Path(file), bound_names)
         require_lock(site, file)
     except SiteError as error:
         print_faults(error)

@@ -22,6 +22,7 @@ from homelab.site.fault import SECRET_FIELD, Fault, SiteError, mask_secrets
 from homelab.site.limits import MOST_LEVELS, require_limits
 from homelab.site.lock import beside, with_lock
 from homelab.site.model import Machine, Site
+from homelab.site.peers import with_peers
 from homelab.site.rules.rule import suggest_name
 from homelab.site.spellings import respell
 from homelab.site.text_file import TextFileError, read_text
@@ -76,7 +77,9 @@ def load_site(path: Path | str, ssh_key: Path | None = None) -> Site:
     Raises SiteError with all faults; a file that does not run is one fault with its line. The
     result is cached until the file, its lock file or a HOMELAB_* variable changes.
     """
-    return _load(*_cache_key(path), ssh_key)
+    site = _load(*_cache_key(path), ssh_key)
+    # A peer's inventory may be built on this one.
+    return site if loading.get() else with_peers(site, Path(path), bound_names)
 
 
 def bound_names(path: Path | str) -> dict[str, Any]:

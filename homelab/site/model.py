@@ -220,6 +220,8 @@ class Kubernetes(Declared):
     cni: Literal["cilium", "bridge"] = "cilium"
     kube_proxy: bool = True  # False: Cilium replaces it
     hubble: bool = False  # Cilium's view of the connections between pods
+    hubble_ui: bool = True  # with hubble: also its web page
+    wireguard: bool = False  # Cilium encrypts the pods' traffic between nodes: docs/mesh.md
     envoy: bool = True  # Cilium's proxy, for HTTP policies, Ingress and Gateway
     coredns: bool = True  # install the cluster's DNS
     dns_domain: str = "cluster.local"  # the end of the names of Services
@@ -287,6 +289,25 @@ class Login(Declared):
     client: str = "kubernetes"  # the name by which the server knows kubectl
 
 
+class Mesh(Declared):
+    """Cilium's cluster mesh, in which pods and Services reach those of other clusters:
+    docs/mesh.md."""
+
+    id: int  # 1 to 255, another one in each cluster
+    # the other clusters' inventories, relative to this one; each must name this one too
+    peers: tuple[str, ...] = ()
+
+
+class Peer(Declared):
+    """Another cluster of the mesh. Do not declare it: homelab/site/peers.py reads its inventory."""
+
+    name: str  # of its site
+    id: int  # in the mesh
+    vip: str  # where its balancers answer
+    nodes: tuple[str, ...]  # their addresses
+    pod_cidr: str  # addresses of its pods
+
+
 class Site(Declared):
     """The whole site. Everything else is derived from it or compared with it."""
 
@@ -301,6 +322,7 @@ class Site(Declared):
     backup: Backup | None = None  # None: nothing is backed up
     platform: Platform | None = None  # None: the deploy installs no Argo CD
     login: Login | None = None  # None: no login for friends
+    mesh: Mesh | None = None  # None: the cluster is in no mesh
     # an OpenSSH public key, "ssh-ed25519 AAAA… drift", for an account that can only read for drift
     reader: str | None = None
     # a program on the controller that must succeed before the deploy interrupts the next node; its
@@ -316,3 +338,4 @@ class Site(Declared):
     disk_p99_ms: float = 10.0  # upper limit for p99 of fdatasync on the disk under etcd
     disk_strict: bool = True  # False: a slow disk is only a warning
     lock: Lock = Lock()  # from the lock file; do not declare it
+    peers: tuple[Peer, ...] = ()  # from the inventories in mesh.peers; do not declare it

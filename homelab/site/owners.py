@@ -107,7 +107,8 @@ CILIUM = {
     "artefacts.source": " ".join(f"{i}image.useDigest {i}image.pullPolicy" for i in IMAGES),
     "kubernetes.dns_domain": "hubble.peerService.clusterDomain",
     "kubernetes.envoy": "l7Proxy envoy.enabled",
-    "kubernetes.hubble": "hubble.enabled hubble.relay.enabled hubble.ui.enabled",
+    "kubernetes.hubble": "hubble.enabled hubble.relay.enabled",
+    "kubernetes.hubble_ui": "hubble.ui.enabled",
     "kubernetes.kube_proxy": "kubeProxyReplacement bpf.masquerade",
     "network.mtu": "MTU",
     "network.pod_cidr": "ipam.operator.clusterPoolIPv4PodCIDRList",
@@ -141,6 +142,14 @@ ANNOUNCEMENTS = ("l2announcements.enabled", "l2announcements.leaseDuration",
                  "l2announcements.leaseRenewDeadline", "l2announcements.leaseRetryPeriod",
                  "k8sClientRateLimit.qps", "k8sClientRateLimit.burst")  # fmt: skip
 
+# The toolkit sets these only in a mesh.
+MESH = (
+    *("cluster.name", "cluster.id", "tls.ca.cert", "tls.ca.key", "tls.caBundle"),
+    *(f"clustermesh.{name}" for name in ("useAPIServer", "config")),
+    *(f"clustermesh.apiserver.{name}" for name in ("service", "tls", "replicas", "tolerations")),
+    *(f"clustermesh.apiserver.image.{name}" for name in ("useDigest", "pullPolicy")),
+)
+
 
 def _cilium(site: Site) -> Owners:
     found = {path: owner for owner, paths in CILIUM.items() for path in paths.split()}
@@ -148,6 +157,13 @@ def _cilium(site: Site) -> Owners:
         found |= dict.fromkeys(REPLACEMENT, "kubernetes.kube_proxy")
     if site.network.load_balancer_range:
         found |= dict.fromkeys(ANNOUNCEMENTS, "network.load_balancer_range")
+    if site.mesh:
+        found |= dict.fromkeys(MESH, "mesh.peers") | {
+            "cluster.name": "name",
+            "cluster.id": "mesh.id",
+        }
+    if site.kubernetes.wireguard:
+        found |= dict.fromkeys(("encryption.enabled", "encryption.type"), "kubernetes.wireguard")
     if all(_has_known_port(site, node) for node in derived.nodes(site)):
         found["devices"] = "network.bonds"
     # extraConfig can override the ConfigMap's keys that the chart sets from these values

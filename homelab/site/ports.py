@@ -16,15 +16,18 @@ from homelab.site.model import Machine, OpenPort, Site
 
 VXLAN, WIREGUARD = 8472, 51871  # of Cilium
 CILIUM_HEALTH = 9879  # of its agent
+MESH_PORT, MESH_NODE_PORT = 8379, 32379  # of the mesh's API server: on the VIP, and behind it
 PROXY_HEALTH = 10256  # of kube-proxy, or of Cilium in its place
 
 Protocol = Literal["tcp", "udp", "icmp", "vrrp", "esp", "any"]
 
 # world: any address; subnet: any on the node subnet; nodes: all machines of the site, balancers
-# among them; pods: the pod CIDR; admin: network.admin_cidrs; local: the machine itself.
+# among them; pods: the pod CIDR; admin: network.admin_cidrs; local: the machine itself;
+# peers, peer_pods: the nodes and the pods of the mesh's other clusters.
 Source = Literal[
-    "world", "subnet", "admin", "nodes", "control_planes", "balancers", "pods", "local"
-]
+    "world", "subnet", "admin", "nodes", "control_planes", "balancers", "pods", "local",
+    "peers", "peer_pods",
+]  # fmt: skip
 
 NODE_PORTS = "30000-32767"  # kube-apiserver --service-node-port-range, its default
 ANYONE = "any process"  # the service of a port that the site opens itself
@@ -66,6 +69,8 @@ def addresses(site: Site, source: Source) -> tuple[str, ...]:
         "subnet": (site.network.subnet,),
         "admin": site.network.admin_cidrs,
         "pods": derived.pod_ranges(site),
+        "peers": tuple(f"{address}/32" for peer in site.peers for address in peer.nodes),
+        "peer_pods": tuple(peer.pod_cidr for peer in site.peers),
         "local": ("127.0.0.0/8",),
     }[source]
 
@@ -133,12 +138,14 @@ def forwarded(site: Site, machine: Machine) -> tuple[Port, ...]:
 def node_ports_on_wire(site: Site) -> bool:
     """Whether Cilium's node ports must exist on the nodes' addresses, where no firewall works.
 
-    Only a DMZ host that is no node needs this: processes on nodes can always use node ports
-    (deploys/cilium/documents/cilium.py). The firewall does work for kube-proxy's node ports.
+    Only a DMZ host or a mesh's balancer that is no node needs this: processes on nodes can always
+    use node ports (deploys/cilium/documents/cilium.py). The firewall does work for kube-proxy's.
     """
-    if site.kubernetes.kube_proxy or site.ingress is None:
+    if site.kubernetes.kube_proxy:
         return False
-    return not any(derived.is_node(machine) for machine in derived.dmz_hosts(site))
+    if derived.has_peers(site) and not all(map(derived.is_node, derived.balancers(site))):
+        return True
+    return site.ingress is not None and not any(map(derived.is_node, derived.dmz_hosts(site)))
 
 
 def _every(machine: Machine) -> Iterator[Port]:
@@ -154,6 +161,8 @@ def _balancer(site: Site, machine: Machine) -> Iterator[Port]:
         number, sources = derived.balanced_port(site), f"subnet admin nodes pods{world}"
         yield _port("tcp", number, sources, "haproxy", "the API on the VIP, which needs a login")
         yield _port("tcp", derived.ALIVE_PORT, "local", "haproxy", "health, for keepalived")
+        if derived.has_peers(site):
+            yield _port("tcp", MESH_PORT, "peers", "haproxy", "the mesh's API, with a certificate")
         if len(derived.balancers(site)) > 1:
             yield _port("vrrp", None, "balancers", "keepalived", "who holds the VIP (RFC 5798)")
     if derived.is_dmz_host(site, machine):
@@ -193,34 +202,37 @@ def _pod_network(site: Site) -> Iterator[Port]:
     yield _port("tcp", PROXY_HEALTH, "nodes", "kube-proxy", "health, also of Cilium in its place")
     if site.kubernetes.kube_proxy:
         yield _port("tcp", 10249, "local", "kube-proxy", "metrics")
+    nodes, pods = (
+        ("nodes peers", "pods peer_pods") if derived.has_peers(site) else ("nodes", "pods")
+    )
     if site.kubernetes.cni == "cilium":
-        yield _port("tcp", 4240, "nodes", "cilium", "health between nodes")
-        yield _port("udp", VXLAN, "nodes", "cilium", "VXLAN between pods of different machines")
-        yield from _cilium_features(site)
+        yield _port("tcp", 4240, nodes, "cilium", "health between nodes")
+        yield _port("udp", VXLAN, nodes, "cilium", "VXLAN between pods of different machines")
+        yield from _cilium_features(site, nodes)
         yield _port("tcp", 9878, "local", "cilium-envoy", "health")
         yield _port("tcp", CILIUM_HEALTH, "local", "cilium", "health")
         yield _port("tcp", 9890, "local", "cilium", "gops, for debugging")
         yield _port("tcp", 9234, "local", "cilium-operator", "health, on two of the nodes")
         yield _port("tcp", 9891, "local", "cilium-operator", "gops, on two of the nodes")
     if site.kubernetes.hubble:
-        yield _port("tcp", 4244, "nodes pods", "cilium", "Hubble, for its relay")
+        yield _port("tcp", 4244, f"{nodes} {pods}", "cilium", "Hubble, for its relay")
 
 
-def _cilium_features(site: Site) -> Iterator[Port]:
-    """What nodes need for features that ``kubernetes.cilium_values`` switch on."""
+def _cilium_features(site: Site, nodes: str) -> Iterator[Port]:
+    """What nodes need for features that the site's own values switch on."""
     if _cilium_value(site, "encryption", "enabled") is True:
         kind = _cilium_value(site, "encryption", "type") or "ipsec"  # the chart's default
         if kind == "wireguard":
-            yield _port("udp", WIREGUARD, "nodes", "cilium", "WireGuard between nodes")
+            yield _port("udp", WIREGUARD, nodes, "cilium", "WireGuard between nodes")
         if kind == "ipsec":
-            yield _port("esp", None, "nodes", "kernel", "IPsec between nodes")
+            yield _port("esp", None, nodes, "kernel", "IPsec between nodes")
     if _cilium_value(site, "authentication", "mutual", "spire", "enabled") is True:
         yield _port("tcp", 4250, "nodes", "cilium", "mutual authentication between nodes")
 
 
 def _cilium_value(site: Site, *keys: str) -> Any:
     """The value that the site sets at this path of Cilium's chart; None if it sets none."""
-    found: Any = site.kubernetes.cilium_values
+    found: Any = derived.own_cilium_values(site)
     for key in keys:
         found = found.get(key) if isinstance(found, Mapping) else None
     return found

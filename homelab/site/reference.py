@@ -57,7 +57,8 @@ def _is_declared(hint: Any) -> bool:
 
 
 def _settings(declared: type[Declared]) -> dict[str, Any]:
-    return {name: hint for name, hint in fields(declared).items() if hint is not model.Lock}
+    read = (model.Lock, tuple[model.Peer, ...])  # from other files
+    return {name: hint for name, hint in fields(declared).items() if hint not in read}
 
 
 def _section(declared: type[Declared]) -> str:

@@ -94,7 +94,7 @@ def stack(
 
 
 def _with_bridge(wanted: Stack) -> Stack:
-    small = wanted.kubernetes.replace(cni="bridge", kube_proxy=True, hubble=False)
+    small = wanted.kubernetes.replace(cni="bridge", kube_proxy=True, hubble=False, wireguard=False)
     return replace(wanted, kubernetes=small)
 
 

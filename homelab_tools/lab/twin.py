@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from homelab import installation
+from homelab.artefacts import images
 from homelab.documents.text import merge_tables, remove_keys
 from homelab.site import derived
 from homelab.site.load import load_site
@@ -215,17 +216,17 @@ def set_network(site: Site, lab: Lab) -> Site:
 
 
 def remove_surroundings(site: Site, lab: Lab) -> Site:
-    """There is no `switch`, no `health_check`, no `notify`, no `platform`, no `updates`, and in
-    `ingress` no `router` and no `proxy_protocol`. There is a `backup` only if the variable
-    HOMELAB_BACKUP names another repository for it."""
+    """There is no `switch`, no `health_check`, no `notify`, no `platform`, no `updates`, no
+    `mesh`, and in `ingress` no `router` and no `proxy_protocol`. There is a `backup` only if the
+    variable HOMELAB_BACKUP names another repository for it."""
     ingress = site.ingress
     if ingress:
         ingress = ingress.replace(router=None, proxy_protocol=False)
     backup = None
     if lab.backup:
         backup = Backup(repository=lab.backup, ssh_key=lab.ssh_key, volumes=True)
-    gone = dict.fromkeys(("switch", "health_check", "notify", "platform", "updates"))
-    return site.replace(**gone, ingress=ingress, backup=backup)
+    gone = dict.fromkeys(("switch", "health_check", "notify", "platform", "updates", "mesh"))
+    return site.replace(**gone, peers=(), ingress=ingress, backup=backup)
 
 
 def relax_disks(site: Site, lab: Lab) -> Site:
@@ -249,7 +250,7 @@ def set_artefacts(site: Site, lab: Lab) -> Site:
     network = site.network
     if "cilium" not in lab.lock.versions:
         kubernetes = kubernetes.replace(
-            cni="bridge", kube_proxy=True, hubble=False, cilium_values=NOTHING
+            cni="bridge", kube_proxy=True, hubble=False, wireguard=False, cilium_values=NOTHING
         )
         network = network.replace(load_balancer_range=None, dhcp_range=None)
     artefacts = Artefacts(source="bundle", base=lab.bundle)
@@ -264,16 +265,19 @@ def set_runtime(site: Site, lab: Lab) -> Site:
 
 
 def adapt_cilium(site: Site, lab: Lab) -> Site:
-    """Cilium has no Hubble and no Envoy if its images are built from source, because these two
-    can't be built; then it has no `ingressController` and no `gatewayAPI` either, which need Envoy.
-    In containers it lacks some capabilities, and the agents of such images share the programs that
-    they compile, because they also share your processor. Cilium detects its `devices` itself,
-    because the NICs have other names, and its images come from the bundle."""
+    """Cilium has no Envoy, and Hubble no web page, if the images are built from source, because
+    these two can't be built; then there is no `ingressController` and no `gatewayAPI` either, which
+    need Envoy. In containers Cilium lacks some capabilities, and the agents of such images share
+    the programs that they compile, because they also share your processor. It detects its `devices`
+    itself, because the NICs have other names, and its images come from the bundle."""
     if site.kubernetes.cni != "cilium":
         return site
     kubernetes, removed = site.kubernetes, OF_RACK
     if not lab.lock.files:
-        kubernetes = kubernetes.replace(hubble=False, envoy=False)
+        # a lab of 33e5448 has no relay
+        has_relay = any(Path(lab.bundle).glob(images.file(images.HUBBLE[0], "*")))
+        hubble = kubernetes.hubble and has_relay
+        kubernetes = kubernetes.replace(hubble=hubble, hubble_ui=False, envoy=False)
         removed = OF_RACK | NEEDS_ENVOY
     kubernetes = kubernetes.replace(cilium_values=remove_keys(kubernetes.cilium_values, removed))
     if not lab.vms:

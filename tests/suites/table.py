@@ -248,6 +248,8 @@ _ALL = (
     _cluster("thanos", "no gap and a message when a machine dies; a bucket; two clusters",
              "d_thanos", code=(*CONTAINERS, "platform", "docs/thanos.md"),
              HOMELAB_CONTROL_PLANES="1"),
+    Suite("mesh", "Hubble, policies, and two clusters in a mesh", _tests("e2e", ["g_mesh"]),
+          (*LONG, CILIUM), (*CONTAINERS, "docs/mesh.md"), {"HOMELAB_CONTROL_PLANES": "1"}),
     _storage("volumes", "backup and restore of an application's data", "d_volumes"),
     _storage("database", "PostgreSQL under writes: a restore, a blank machine, a new cluster",
              "d_database"),

@@ -17,8 +17,8 @@ Cilium's host firewall can't close them either: it applies its policies after th
   "surrogate"; bpf/bpf_sock.c, ``sock4_wildcard_lookup``). So HAProxy on the DMZ host, which is a
   node, can forward traffic from the internet; it connects to a pod directly. hostPorts follow the
   same rule. With a site's ``socketLB.hostNamespaceOnly``, pods lack these hooks; HAProxy has them.
-- If the DMZ host is no node (balancers on machines of their own), HAProxy needs node ports on the
-  network. Then they exist on the nodes' addresses in the node subnet, open to the whole subnet; the
+- On machines of their own, HAProxy needs node ports on the network, for the DMZ host or a mesh.
+  Then they exist on the nodes' addresses in the node subnet, open to the whole subnet; the
   internet can't reach these machines. ``homelab.site.ports.node_ports_on_wire`` tells which case
   applies, and the port table uses it too.
 
@@ -38,12 +38,14 @@ from homelab.documents.traits import Traits
 from homelab.paths import CNI_BIN, CNI_CONF
 from homelab.site import derived
 from homelab.site.model import Site
-from homelab.site.ports import PROXY_HEALTH, VXLAN, node_ports_on_wire
+from homelab.site.ports import MESH_NODE_PORT, MESH_PORT, PROXY_HEALTH, VXLAN, node_ports_on_wire
 
 RELEASE = "cilium"
 NAMESPACE = "kube-system"
 NOWHERE = "127.0.0.0/8"
 CERTIFICATE_DAYS = 3650
+# The chart keeps them, also for another CA or cluster name (templates/hubble/tls-helm).
+HUBBLE_SECRETS = ("hubble-server-certs", "hubble-relay-client-certs")
 # Hubble's relay and UI tolerate no taints by default, so they would stay pending if all nodes are
 # control planes. The operator has these two tolerations by default.
 CONTROL_PLANES = [
@@ -53,8 +55,8 @@ CONTROL_PLANES = [
 Values = dict[str, Any]
 
 
-def values_yaml(site: Site) -> str:
-    """values.yaml for the chart, from the site alone: the same for every machine.
+def values_yaml(site: Site, more: Values | None = None) -> str:
+    """values.yaml for the chart, from the site and ``more``: the same for every machine.
 
     https://docs.cilium.io/en/stable/helm-reference/
     """
@@ -63,18 +65,19 @@ def values_yaml(site: Site) -> str:
         f"# Written by deploys/cluster.py for site {site.name!r}; "
         "source: homelab/documents/cilium.py. Local changes are overwritten.\n"
     )
-    return first + dump_yaml(values_tree(site))
+    return first + dump_yaml(merge_tables(values_tree(site), more or {}))
 
 
 def values_tree(site: Site) -> Values:
     """The values of :func:`values_yaml` as a tree."""
     found = _api(site) | _datapath(site) | _services(site) | _workloads(site) | _hubble(site)
+    found |= _mesh(site)
     # kube-proxy still handles Services while Cilium replaces another network (migration.py)
     if site.network.load_balancer_range and not site.kubernetes.kube_proxy:
         found |= load_balancer.VALUES
     if site.artefacts.source != "upstream":
         _remove_digests(found)
-    return merge_tables(found, site.kubernetes.cilium_values)
+    return merge_tables(found, derived.own_cilium_values(site))
 
 
 def _api(site: Site) -> Values:
@@ -172,13 +175,42 @@ def _hubble(site: Site) -> Values:
         "hubble": {
             "enabled": True,
             "peerService": {"clusterDomain": site.kubernetes.dns_domain},
-            # helm renews the certificates only when the release is upgraded: with the chart's 365
+            # The certificates are renewed only when the release is upgraded: with the chart's 365
             # days Hubble would stop working after a year without an upgrade.
             "tls": {"auto": {"method": "helm", "certValidityDuration": CERTIFICATE_DAYS}},
             "relay": relay_and_ui,
-            "ui": relay_and_ui,
+            "ui": relay_and_ui | ({} if site.kubernetes.hubble_ui else {"enabled": False}),
         },
         "tls": {"ca": {"certValidityDuration": CERTIFICATE_DAYS}},
+    }
+
+
+def _mesh(site: Site) -> Values:
+    """The cluster's identity, and with peers the API server from which they read its pods and
+    Services. deploys/cilium/operations/mesh.py adds the CA."""
+    if site.mesh is None:
+        return {}
+    identity = {"cluster": {"name": site.name, "id": site.mesh.id}}
+    if not site.mesh.peers:
+        return identity
+    peers = {peer.name: {"ips": [peer.vip], "port": MESH_PORT} for peer in site.peers}
+    server = {
+        "replicas": min(2, len(derived.nodes(site))),
+        "podDisruptionBudget": {"enabled": True},
+        "tolerations": CONTROL_PLANES,
+        "service": {"type": "NodePort", "nodePort": MESH_NODE_PORT},
+        "tls": {
+            "authMode": "cluster",  # a user for each peer, which ends when it is removed
+            "auto": {"method": "helm", "certValidityDuration": CERTIFICATE_DAYS},
+        },
+    }
+    return identity | {
+        "clustermesh": {
+            "useAPIServer": True,
+            "cacheTTL": "30s",  # by default, Services use a dead cluster's pods for ever
+            "config": {"enabled": True, "clusters": peers},
+            "apiserver": server,
+        }
     }
 
 
@@ -191,5 +223,7 @@ def _remove_digests(tree: Values) -> None:
         hubble["relay"] = dict(hubble["relay"])
         hubble["ui"] = dict(hubble["ui"]) | {"backend": {}, "frontend": {}}
         owners += [hubble["relay"], hubble["ui"]["backend"], hubble["ui"]["frontend"]]
+    if "clustermesh" in tree:
+        owners.append(tree["clustermesh"]["apiserver"])
     for owner in owners:
         owner["image"] = {"useDigest": False, "pullPolicy": "IfNotPresent"}

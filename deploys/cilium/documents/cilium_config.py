@@ -27,12 +27,14 @@ WORKLOADS = {
     "daemonset/cilium": ("cilium-agent", "quay.io/cilium/cilium"),
     "daemonset/cilium-envoy": ("cilium-envoy", "quay.io/cilium/cilium-envoy"),
     "deployment/cilium-operator": ("cilium-operator", "quay.io/cilium/operator-generic"),
+    "deployment/clustermesh-apiserver": ("apiserver", "quay.io/cilium/clustermesh-apiserver"),
 }
 # Cilium's value for the image of each workload.
 IMAGES = {
     "daemonset/cilium": "image",
     "daemonset/cilium-envoy": "envoy.image",
     "deployment/cilium-operator": "operator.image",
+    "deployment/clustermesh-apiserver": "clustermesh.apiserver.image",
 }
 AGENT = "daemonset/cilium"
 Kind = Literal["missing", "config", "image"]
@@ -61,6 +63,8 @@ def compare(site: Site, read: Addons) -> Iterator[Difference]:
             yield Difference("missing", name, "there", "missing")
             continue
         now = workload.images.get(WORKLOADS[name][0], "no such container")
+        if site.artefacts.source == "upstream" and "@" not in image:
+            now = now.partition("@")[0]  # the lock file lacks the digest that the chart adds
         if now != image:
             yield Difference("image", name, image, now)
         if name == AGENT:
@@ -93,6 +97,8 @@ def config(site: Site) -> dict[str, str]:
         found.pop("cni-exclusive", None)  # the chart leaves it out
     if _value_at(values, "gatewayAPI.enabled") and "bpf-lb-sock-hostns-only" in found:
         found["bpf-lb-sock-hostns-only"] = "true"  # the chart forces it
+    if derived.has_wireguard(site):
+        found["enable-wireguard"] = "true"
     return found | dict(values.get("extraConfig") or {})
 
 
@@ -100,8 +106,12 @@ def images(site: Site) -> dict[str, str]:
     """The image of each workload of this site; with its digest if images come from upstream. The
     site's own values can change every part: ``cilium.image`` in the chart's _helpers.tpl."""
     found = {}
+    optional = {
+        "daemonset/cilium-envoy": site.kubernetes.envoy,
+        "deployment/clustermesh-apiserver": derived.has_peers(site),
+    }
     for workload, (_, name) in WORKLOADS.items():
-        if site.kubernetes.envoy or workload != "daemonset/cilium-envoy":
+        if optional.get(workload, True):
             image = locked_image(site, name)
             own = _value_at(site.kubernetes.cilium_values, IMAGES[workload]) or {}
             suffix = "-generic" if name.endswith("-generic") else ""

@@ -82,6 +82,7 @@ class Release:
     chart: Path
     chart_sha256: str
     values: str = field(repr=False)
+    renewed: tuple[str, ...] = ()  # Secrets that the chart makes anew only if they are missing
 
     @property
     def mark(self) -> str:
@@ -158,11 +159,12 @@ def upgrade(helm: Helm, wanted: Release, seconds: int, undo: bool) -> None:
 
 @operation()
 def release(
-    helm: Helm, wanted: Release, seconds: int, is_intact: Callable[[], bool]
+    helm: Helm, wanted: Release | Callable[[], Release], seconds: int, is_intact: Callable[[], bool]
 ) -> Generator[StringCommand | FunctionCommand, None, None]:
     """Install or upgrade the release if it differs from ``wanted`` or its objects are not intact.
 
-    The host is a control plane, for kubectl; helm runs on the controller.
+    The host is a control plane, for kubectl; helm runs on the controller. ``wanted`` is a function
+    if an earlier step changes it.
 
     .. code:: python
 
@@ -170,6 +172,7 @@ def release(
                      is_intact=lambda: True)
     """
     try:
+        wanted = wanted() if callable(wanted) else wanted
         known = history(helm, wanted.name, wanted.namespace)
     except DeployError as error:
         yield fail_unanswered(f"{error}. Run the deploy again")
@@ -183,6 +186,9 @@ def release(
             secret = f"sh.helm.release.v1.{wanted.name}.v{revision.number}"
             delete = f"again {KUBECTL} -n {wanted.namespace} delete secret {secret}"
             yield StringCommand(step_script(AGAIN, f"{delete} --ignore-not-found"))
+    if known and wanted.renewed:
+        delete = f"again {KUBECTL} -n {wanted.namespace} delete secret {' '.join(wanted.renewed)}"
+        yield StringCommand(step_script(AGAIN, f"{delete} --ignore-not-found"))
     undo = any(revision.status == "deployed" for revision in known)
     yield FunctionCommand(_upgrade_here, [helm, wanted, seconds, undo], {})
 

@@ -7,10 +7,10 @@ from pathlib import Path
 from pyinfra import host
 
 from deploys.cilium.documents import cilium, cilium_config, migration
-from deploys.cilium.operations import helm
+from deploys.cilium.operations import helm, mesh
 from deploys.health.operations import health
 from deploys.runtime.steps import pin_artefacts
-from facts.kubernetes.addons import AddonState
+from facts.kubernetes.addons import MESH_CA, AddonState
 from homelab.artefacts import table
 from homelab.artefacts.fetch import LIMIT
 from homelab.documents import load_balancer
@@ -57,11 +57,13 @@ def _release_cilium(site: Site, title: str) -> None:
         target=str(folder / "admin.conf"),
         server=derived.api_url(site),
     )
+    if derived.has_peers(site):
+        mesh.keep_ca(name="Pod network: the mesh's CA", site=site)
     seconds = max(IMAGES_S, site.timings.gate_s)
     helm.release(
         name=f"Pod network: {title}",
         helm=helm_for(site, folder),
-        wanted=cilium_release(site, folder, wanted),
+        wanted=lambda: cilium_release(site, folder, wanted),
         seconds=seconds,
         is_intact=lambda: _is_as_declared(site),
         _timeout=3 * seconds,  # after a failure, helm also waits for the old release
@@ -74,7 +76,9 @@ def _is_as_declared(site: Site) -> bool:
     False if they can't be read: an upgrade that changes nothing does no harm.
     """
     read = host.get_fact(AddonState)
-    return not read.unread and not any(cilium_config.compare(site, read))
+    if read.unread or any(cilium_config.compare(site, read)):
+        return False
+    return not derived.has_peers(site) or mesh.is_ca(site, (read.settings or {}).get(MESH_CA, {}))
 
 
 def _has_addresses(site: Site) -> bool:
@@ -106,5 +110,6 @@ def cilium_release(site: Site, folder: Path, wanted: list[Pinned]) -> helm.Relea
         namespace=cilium.NAMESPACE,
         chart=folder / chart.artefact.install[0].target,
         chart_sha256=chart.sha256,
-        values=cilium.values_yaml(site),
+        values=cilium.values_yaml(site, mesh.ca_values(site) if derived.has_peers(site) else {}),
+        renewed=cilium.HUBBLE_SECRETS if site.kubernetes.hubble else (),
     )

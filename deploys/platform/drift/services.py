@@ -7,7 +7,11 @@ from collections.abc import Iterator
 from deploys.platform.drift.ownership import ownership
 from facts.view import View
 from homelab.drift.finding import CLUSTER, Finding
+from homelab.site import derived
 from homelab.site.model import Site
+from homelab.site.ports import MESH_NODE_PORT
+
+MESH = "kube-system/clustermesh-apiserver"
 
 
 def cluster_findings(view: View) -> Iterator[Finding]:
@@ -26,7 +30,8 @@ def cluster_findings(view: View) -> Iterator[Finding]:
             and view.site.network.load_balancer_range
             and service.namespace not in owned.shared
         )
-        others = [str(port) for port in service.node_ports if port not in ports]
+        own = {MESH_NODE_PORT} if name == MESH and derived.has_peers(view.site) else set()
+        others = [str(port) for port in service.node_ports if port not in ports | own]
         if others and not declared:
             yield Finding("service.node-port", CLUSTER, name, "no node port",
                           f"port {', '.join(others)} on every node", "undeclared")  # fmt: skip

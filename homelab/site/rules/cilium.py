@@ -11,6 +11,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from homelab.site import derived
 from homelab.site.fault import Fault
 from homelab.site.model import Site
 from homelab.site.rules.rule import rule, suggest_name
@@ -152,7 +153,7 @@ def _host_routing(site: Site) -> Iterator[Fault]:
 
 def value_at(site: Site, path: str) -> Any:
     """The site's own value for a path of the chart, ``"cni.exclusive"``; None if it has none."""
-    found: Any = site.kubernetes.cilium_values if site.kubernetes.cni == "cilium" else None
+    found: Any = derived.own_cilium_values(site) if site.kubernetes.cni == "cilium" else None
     for key in path.split("."):
         found = found.get(key) if isinstance(found, Mapping) else None
     return found

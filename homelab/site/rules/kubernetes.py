@@ -74,6 +74,8 @@ def needs_cilium(site: Site) -> Iterator[Fault]:
     used = {
         "kube_proxy=False": not kubernetes.kube_proxy,
         "hubble=True": kubernetes.hubble,
+        "wireguard=True": kubernetes.wireguard,
+        "mesh": site.mesh,
         "cilium_values": kubernetes.cilium_values,
         "network.old_pod_cidr": site.network.old_pod_cidr,
     }

@@ -41,6 +41,7 @@ from homelab.site.model import (
     Kubernetes,
     Lock,
     Machine,
+    Mesh,
     Network,
     Platform,
     Site,
@@ -64,7 +65,7 @@ LOOSE = {
 
 @dataclass(frozen=True)
 class Stack:
-    """The cluster's settings and versions. ``platform``: with Argo CD.
+    """The cluster's settings and versions. ``platform``: with Argo CD. ``mesh``: with peers.
 
     ``present``: the bundle of the lab's machines. They keep it while it has all that is wanted, and
     never change between built and downloaded files, which differ although their versions are equal.
@@ -74,6 +75,7 @@ class Stack:
     lock: Lock
     platform: bool = False
     present: Path | None = None
+    mesh: bool = False
 
     @property
     def parts(self) -> tuple[Part, ...]:
@@ -117,6 +119,7 @@ def smallest(folder: Path, stack: Stack) -> Site:
         kubernetes=stack.kubernetes.replace(version=stack.lock.kubernetes),
         artefacts=Artefacts(source="bundle", base=str(folder)),
         platform=Platform() if stack.platform else None,
+        mesh=Mesh(id=1, peers=("peer.py",)) if stack.mesh else None,
         lock=stack.lock,
     )
 
@@ -197,8 +200,8 @@ def upstream_has(kubernetes: str) -> bool:
 
 
 def buildable(kubernetes: Kubernetes) -> Kubernetes:
-    """Without what has no recipe: the images of Cilium's Envoy and Hubble."""
-    return kubernetes.replace(envoy=False, hubble=False)
+    """Without what has no recipe: the images of Cilium's Envoy and of Hubble's web page."""
+    return kubernetes.replace(envoy=False, hubble_ui=False)
 
 
 def _built(apt: Apt, stack: Stack) -> Bundle:
@@ -263,8 +266,8 @@ def _as_had(lock: Lock, had: Mapping[Part, str]) -> Lock:
             versions[part.version] = found
     tags = {name: tag.partition("@")[0] for name, tag in tags.items()}
     if "cilium" in versions:
-        ours = ("cilium", "operator-generic")
-        tags |= {f"{upstream.CILIUM}/{name}": f"v{versions['cilium']}" for name in ours}
+        ours = (*upstream.CILIUMS, upstream.HUBBLE[0], upstream.MESH)
+        tags |= dict.fromkeys(ours, f"v{versions['cilium']}")
     return lock.replace(kubernetes=kubernetes, versions=versions, files={}, images=tags)
 
 

@@ -96,6 +96,7 @@ def _cilium(sources: Sources) -> Recipe:
             if name.startswith("cilium-") and name != "cilium-operator-generic":
                 where = "opt/cni/bin" if name == "cilium-cni" else "usr/bin"
                 install(file, root / where / name)
+        install(sources.programs["hubble"], root / "usr/bin/hubble")
         install(sources.programs["loopback"], root / "cni/loopback")
         module = Path(golang.describe(CILIUM, sources.cilium)["Dir"])
         shutil.copytree(module / "bpf", root / BPF, ignore=shutil.ignore_patterns("*tests*"))
@@ -104,6 +105,27 @@ def _cilium(sources: Sources) -> Recipe:
             install(module / script, root / Path(script).name)
 
     return Recipe(fill, {"Cmd": ["/usr/bin/cilium-dbg"]})
+
+
+def _beside_cilium(*names: str) -> Callable[[Sources], Recipe]:
+    """Like images/hubble-relay and images/clustermesh-apiserver of Cilium."""
+
+    def recipe(sources: Sources) -> Recipe:
+        programs = program(*names, folder="usr/bin")(sources)
+
+        def fill(root: Path) -> None:
+            programs.fill(root)
+            module = Path(golang.describe(CILIUM, sources.cilium)["Dir"])
+            if (settings := module / names[0] / "etcd-config.yaml").exists():
+                install(settings, root / "var/lib/cilium" / settings.name)
+            for folder in (root / "tmp", root / "var/run/cilium"):
+                folder.mkdir(parents=True)
+                folder.chmod(0o1777)
+
+        more = {"User": "65532:65532", "Env": [PATH, "GOPS_CONFIG_DIR=/tmp"]}
+        return Recipe(fill, {**programs.config, **more})
+
+    return recipe
 
 
 RECIPES: dict[str, Callable[[Sources], Recipe]] = {
@@ -117,5 +139,7 @@ RECIPES: dict[str, Callable[[Sources], Recipe]] = {
     "busybox": busybox,
     "cilium": _cilium,
     "operator-generic": program("cilium-operator-generic", folder="usr/bin"),
+    "hubble-relay": _beside_cilium("hubble-relay"),
+    "clustermesh-apiserver": _beside_cilium("clustermesh-apiserver", "etcd"),
     **applications.RECIPES,
 }

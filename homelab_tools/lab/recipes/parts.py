@@ -112,6 +112,9 @@ CILIUMS = (
     ),
     Part("cilium-operator", CILIUM, "cilium", {"cilium-operator-generic": "operator"}, 200,
          OF_CILIUM, "osusergo,ipam_provider_operator"),
+    Part("hubble-and-mesh", CILIUM, "cilium",
+         {name: name for name in ("hubble", "hubble-relay", "clustermesh-apiserver")}, 100,
+         OF_CILIUM, "osusergo"),
 )  # fmt: skip
 ARGO_CD = "github.com/argoproj/argo-cd/v3"
 CERT_MANAGER = "github.com/cert-manager/cert-manager"

@@ -87,6 +87,7 @@ def test_the_first_run_locks_everything_that_a_site_needs(rack: Rack) -> None:
     assert rack.written["images"] == {
         "quay.io/cilium/cilium": f"v1.20.5@sha256:{sha256('1.20.5')}",
         "quay.io/cilium/cilium-envoy": "v1.39.6-17@sha256:ee",
+        "quay.io/cilium/clustermesh-apiserver": "v1.20.5",
         "quay.io/cilium/hubble-relay": "v1.20.5",
         "quay.io/cilium/hubble-ui": "v0.13.6@sha256:ff",
         "quay.io/cilium/hubble-ui-backend": "v0.13.6@sha256:bb",

@@ -47,6 +47,9 @@ hubble:
       image: {{repository: "quay.io/cilium/hubble-ui-backend", tag: "v0.13.6", digest: "sha256:bb"}}
     frontend:
       image: {{repository: "quay.io/cilium/hubble-ui", tag: "v0.13.6", digest: "sha256:ff"}}
+clustermesh:
+  apiserver:
+    image: {{repository: "quay.io/cilium/clustermesh-apiserver", tag: "v{version}", digest: ""}}
 envoy:
   image: {{repository: "quay.io/cilium/cilium-envoy", tag: "v1.39.6-17", digest: "sha256:ee"}}
 operator:

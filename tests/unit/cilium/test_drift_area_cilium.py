@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
+from datetime import timedelta
 from typing import Any
 
 import pytest
 import yaml
 
+from deploys.cilium import mesh_ca
 from deploys.cilium.documents import cilium as documents
 from deploys.cilium.documents import cilium_config
 from deploys.cilium.documents.cilium_config import AGENT
@@ -16,15 +18,18 @@ from deploys.cilium.drift import cluster_findings
 from deploys.preflight.ipam import keep_ipam
 from facts.kubernetes import addons
 from facts.kubernetes.addons import Addons, Workload
+from facts.preflight.cilium_needs import needs
 from facts.preflight.survey import Survey
 from homelab.documents.load_balancer import POOL
 from homelab.drift.finding import CLUSTER, Finding
-from homelab.site import Artefacts, Site, load_site
+from homelab.site import Artefacts, Mesh, Site, derived, load_site
+from homelab.site.lock import pins
+from homelab.site.ports import ports
 from homelab_tools.drift.catalogue import RULES
 from homelab_tools.lab import twin
 from homelab_tools.lab.paths import REPO
 from tests.unit.documents.document_sites import lab, rack
-from tests.unit.drift.drift_views import view
+from tests.unit.drift.drift_views import NOW, view
 from tests.unit.facts.fact_captures import capture
 from tests.unit.locks import LOCK
 
@@ -133,6 +138,43 @@ def test_images_are_compared_by_digest_if_the_chart_has_one() -> None:
     mirrored = cilium_config.images(UPSTREAM.replace(artefacts=MIRROR))
     assert mirrored[AGENT].startswith("quay.io/cilium/cilium:v")
     assert not any("@" in image for image in mirrored.values())
+
+
+@pytest.mark.parametrize(
+    ("locked", "source", "is_found"),
+    [("", "upstream", False), ("@sha256:bb", "upstream", True), ("", "bundle", True)],
+)
+def test_the_charts_digest_is_no_drift_if_the_lock_file_has_none(locked, source, is_found):
+    name = "quay.io/cilium/cilium"
+    lock = SITE.lock.replace(images={**SITE.lock.images, name: f"v1.20.5{locked}"})
+    site = SITE.replace(lock=lock, artefacts=SITE.artefacts.replace(source=source))
+    read = with_workload(AGENT, images={"cilium-agent": f"{name}:v1.20.5@sha256:aa"})
+    assert any(one.subject == AGENT for one in found(read, site)) == is_found
+
+
+@pytest.mark.parametrize(
+    ("days", "rules"), [(3000, []), (3300, ["cilium.mesh-ca"]), (None, ["cilium.config"])]
+)
+def test_the_ca_of_a_mesh_is_reported_in_its_last_year(days, rules):
+    stored = {"ca.crt": mesh_ca.issue(None, NOW - timedelta(days=days)).public} if days else {}
+    read = replace(WELL, settings={addons.MESH_CA: stored})
+    site = SITE.replace(mesh=Mesh(id=1, peers=("west.py",)))
+    assert [one.rule for one in found(read, site) if one.subject == addons.MESH_CA] == rules
+    assert not found(read)
+
+
+def test_a_lock_file_without_the_image_of_the_mesh_implies_it():
+    site = UPSTREAM.replace(mesh=Mesh(id=1, peers=("west.py",)), lock=pins("1.36.4"))
+    image = cilium_config.images(site)["deployment/clustermesh-apiserver"]
+    assert image == "quay.io/cilium/clustermesh-apiserver:v1.20.1"
+
+
+def test_wireguard_gets_its_values_its_port_and_its_preflight():
+    site = SITE.replace(kubernetes=SITE.kubernetes.replace(wireguard=True))
+    assert documents.values_tree(site)["encryption"] == {"enabled": True, "type": "wireguard"}
+    assert [one.subject for one in found(WELL, site)] == ["enable-wireguard"]
+    assert "51871/udp" in map(str, ports(site, site.machines[0]))
+    assert [need.option for _, need in needs(derived.own_cilium_values(site))] == ["WIREGUARD"]
 
 
 def test_envoy_is_expected_only_if_it_is_declared() -> None:

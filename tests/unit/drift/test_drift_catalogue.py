@@ -34,6 +34,7 @@ OF_BASELINE = {"baseline.expired", "baseline.unused"}
 DAYS = {f"certificate.expires-{days}" for days in (7, 14, 30)}
 # packages, units and a name with the form of a rule
 OTHERS = {
+    "ca.crt",
     "config.conf",
     "containerd.io",
     "docker.io",

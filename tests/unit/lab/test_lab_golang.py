@@ -89,7 +89,8 @@ def test_all_programs_of_a_part_have_different_names(part: Part) -> None:
 def test_without_cilium_its_parts_are_not_built() -> None:
     whole, small = parts.wanted(cilium=True), parts.wanted(cilium=False)
     assert whole[: len(small)] == small
-    assert {part.name for part in whole[len(small) :]} == {"helm", "cilium", "cilium-operator"}
+    more = {part.name for part in whole[len(small) :]}
+    assert more == {"helm", "cilium", "cilium-operator", "hubble-and-mesh"}
 
 
 class Compiler:

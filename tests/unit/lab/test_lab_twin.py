@@ -63,7 +63,8 @@ def test_the_clusters_settings_are_kept(tmp_path: Path) -> None:
         site.network.pod_cidr,
         site.network.service_cidr,
     )
-    other = {"hubble", "envoy", "image_repository", "cilium_values", "kubelet_settings"}
+    other = {"hubble", "hubble_ui", "envoy"}  # without their images
+    other |= {"image_repository", "cilium_values", "kubelet_settings"}
     for name in set(fields(type(site.kubernetes))) - other:
         assert getattr(found.kubernetes, name) == getattr(site.kubernetes, name), name
     assert found.kubernetes.runtime == "cri-o"

@@ -24,6 +24,7 @@ from tests.unit.site.cases import (
     labels,
     login,
     machines,
+    mesh,
     network,
     nics,
     notify,
@@ -43,6 +44,7 @@ from tests.unit.site.example_site import changed, example
 SUBJECTS = (
     types,
     machines,
+    mesh,
     nics,
     labels,
     network,
