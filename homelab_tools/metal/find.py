@@ -20,6 +20,7 @@ from homelab_tools.wording import few
 
 LISTEN_S = 3 * hello.PAUSE_S
 LOGIN_S = 30
+AGAIN_S = 15  # between the logins to a missing machine, each of which holds up the table
 
 
 @dataclass(frozen=True)
@@ -72,7 +73,7 @@ def live_systems(
     logins: dict[str, ssh.Login] = {}
     with servers.listening(port) as board:
         end = time.monotonic() + LISTEN_S
-        running = [m for m, up in zip(machines, ssh.on_all(answers, machines), strict=True) if up]
+        running, asked = _answering(machines), time.monotonic()
         if len(running) < len(machines):
             time.sleep(max(0, end - time.monotonic()))
 
@@ -80,9 +81,13 @@ def live_systems(
             return [m for m in machines if m not in running and m.name not in logins]
 
         def complete() -> bool:
+            nonlocal asked
             for machine in missing():
                 if login := _login(board, machine):
                     logins[machine.name] = login
+            if time.monotonic() >= asked + AGAIN_S:  # an installed box was off, or still booting
+                running.extend(_answering(missing()))
+                asked = time.monotonic()
             return not missing()
 
         if not complete() and waits:
@@ -95,6 +100,10 @@ def live_systems(
                         "minutes; no disk was changed. To go on without a machine, name the others"
                     )
     return logins, running
+
+
+def _answering(machines: Sequence[Machine]) -> list[Machine]:
+    return [m for m, up in zip(machines, ssh.on_all(answers, machines), strict=True) if up]
 
 
 def _login(board: Board, machine: Machine) -> ssh.Login | None:
