@@ -9,6 +9,8 @@ if [ -e "$claim" ] || [ -e /etc/kubernetes/kubelet.conf ]; then
 fi
 if ! command -v kexec >/dev/null; then
 	apt-get update >&2
+	# By Debian 12's default, each later reboot would be a kexec, past the firmware and GRUB.
+	echo 'kexec-tools kexec-tools/load_kexec boolean false' | debconf-set-selections
 	DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-remove kexec-tools >&2
 fi
 rm -rf "$folder"
