@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
 import signal
@@ -359,3 +360,48 @@ def test_restic_cannot_read_through_a_link_in_the_volume(blank, monkeypatch, tmp
 def test_a_pod_does_not_count_as_a_user_of_a_volume_by_naming_it(worker, source, target, uses):
     worker.pod(2**30, source, target)
     assert (worker.run(*RESTORE), "pods still use" in worker.said) == (int(uses), uses)
+
+
+def damage_listing_of(worker, name) -> None:
+    """Flips a bit in the tree that lists the file ``name``."""
+    packs = Path(worker.settings.volumes_repository.address, "data")
+    for index in worker.restic("list", "index").split():
+        for pack in json.loads(worker.restic("cat", "index", index))["packs"]:
+            for blob in pack["blobs"]:
+                if f'"name":"{name}"' in worker.restic("cat", "blob", blob["id"]):
+                    file = packs / pack["id"][:2] / pack["id"]
+                    data = bytearray(file.read_bytes())
+                    data[blob["offset"] + 20] ^= 1
+                    file.chmod(0o600)
+                    file.write_bytes(data)
+
+
+def test_a_damaged_listing_of_a_subfolder_costs_no_data(worker):
+    first = worker.asks("list")[0]["id"]
+    worker.write({"album/picture": "only here"})
+    worker.does()
+    damage_listing_of(worker, "picture")
+    assert (worker.run("backup", "--verify"), "can't be read" in worker.said) == (1, True)
+    assert worker.run("keep", NAME, CLAIM) == 1
+    assert "stays in" in worker.does(*RESTORE, "--snapshot", first)
+    (kept,) = worker.asks("folders")[0]["kept"]
+    assert content(Path(kept))["album/picture"] == "only here"
+
+
+def test_a_mount_in_a_volume_is_neither_left_out_silently_nor_deleted(worker, tmp_path):
+    def mounted(*words):
+        script = 'mount --bind "$0" "$1" && shift && exec "$@"'
+        line = ["unshare", "-rm", "sh", "-c", script, disk, point, program, *words]
+        done = subprocess.run(line, capture_output=True, text=True)
+        return done.returncode, f"mounted at {str(point)!r}" in done.stderr
+
+    program = install(worker.settings, tmp_path / "commands") / "volumes"
+    (disk := tmp_path / "disk").mkdir()
+    (point := worker.folder / "my films").mkdir()
+    (disk / "film").write_text("long")
+    assert mounted("backup", "--verify") == (75, True)
+    assert worker.kinds() == ["consistent"] * 2
+    (disk / "CACHEDIR.TAG").write_text(TAG)
+    assert mounted("backup") == (0, False)
+    assert mounted(*RESTORE) == (1, True)
+    assert (disk / "film").read_text() == "long"

@@ -31,6 +31,10 @@ class TooLarge(Failure):
     """The longest standstill was not enough."""
 
 
+class LeftOut(Failure):
+    """The snapshot lacks a part of the volume."""
+
+
 def back_up(settings: Settings, restic: Restic, volume: Volume) -> Record:
     """Make a consistent snapshot, or raise Failure. It counts unless the record says ``anew``."""
     record = volume.read() or _meet(settings, restic, volume)
@@ -39,13 +43,25 @@ def back_up(settings: Settings, restic: Restic, volume: Volume) -> Record:
     finally:
         with suppress(Failure):  # then the doubts stay in the record
             settle_doubts(restic, volume, record)
+    _require_whole(volume)
     return record
 
 
-def accept(volume: Volume) -> None:
+def _require_whole(volume: Volume) -> None:
+    """restic's own view of the volume has no other mounts: volume_reader.py."""
+    for point in files.mounts_in(volume.path):
+        if not any(point.is_relative_to(volume.path / c) for c in files.survey(volume.path).caches):
+            raise LeftOut(
+                f"what is mounted at {str(point)!r} was not saved, only the rest. Mount it as a "
+                f"volume of its own, or leave it out by a file {files.TAG}: docs/volumes.md"
+            )
+
+
+def accept(volume: Volume, may_be_empty: bool = False) -> None:
     """From now on, the present data is that of the claim. The older backups stay."""
     record = volume.read() or Record(series=time.time_ns())
-    record.anew, record.may_be_empty = False, not files.survey(volume.path).bytes
+    record.anew, record.may_be_empty = False, may_be_empty
+    record.had_data = files.survey(volume.path).bytes > 0
     volume.write(record)
 
 

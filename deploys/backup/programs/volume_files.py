@@ -23,6 +23,7 @@ SIGNATURE = b"Signature: 8a477f597d28d172789f06886806bc55"
 READ = os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK
 DEPTH = 400  # below the limits for recursion and for open files
 AT_FDCWD, RENAME_EXCHANGE = -100, 2
+MOUNTS = Path("/proc/self/mountinfo")
 
 
 class Entry(NamedTuple):
@@ -149,6 +150,13 @@ def carry_over(old: Path, new: Path) -> dict[str, bool]:
         if not placed and cache is not None:
             whole[cache] = False
     return whole
+
+
+def mounts_in(top: Path) -> list[Path]:
+    """The mount points below ``top``: field 5 of proc_pid_mountinfo(5), with octal escapes."""
+    fields = (line.split(b" ")[4] for line in MOUNTS.read_bytes().split(b"\n") if line)
+    names = (re.sub(rb"\\(\d{3})", lambda code: bytes([int(code[1], 8)]), one) for one in fields)
+    return [Path(os.fsdecode(name)) for name in names if name.startswith(bytes(top) + b"/")]
 
 
 def is_real_folder(path: Path) -> bool:

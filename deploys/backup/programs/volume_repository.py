@@ -59,6 +59,11 @@ def read_back(restic: Restic, snapshot: str) -> None:
     )  # fmt: skip
     if done.returncode:
         raise Failure(f"snapshot {snapshot[:8]} can't be read: {done.stderr.strip()[-2000:]}")
+    try:
+        # dump ends with 0 at a folder that it can't read: sendTrees in internal/dump/common.go
+        restic.size(snapshot)
+    except Failure as failure:
+        raise Failure(f"snapshot {snapshot[:8]} can't be read: {failure}") from None
 
 
 def size_of(restic: Restic) -> Callable[[Copy], int]:

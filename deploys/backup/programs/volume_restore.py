@@ -78,6 +78,13 @@ def require_room(volume: Volume, needed: int, free: int) -> None:
         )
 
 
+def require_swappable(volume: Volume) -> None:
+    if volume.path.is_symlink() or volume.path.is_mount():
+        raise Refused(f"{volume.path} is a link or a mount point, which can't be swapped")
+    if points := files.mounts_in(volume.path):  # it would be deleted with the old folder
+        raise Refused(f"something is mounted at {str(points[0])!r}. Unmount it for the restore")
+
+
 def leftovers(volume: Volume) -> list[Path]:
     """What killed runs have left, and is of no value."""
     swaps = [swap for swap in volume.private.glob("swap-*") if not _has_old(swap / volume.name)]
@@ -94,8 +101,7 @@ def restore(settings: Settings, restic: Restic, volume: Volume, wish: Wish) -> C
         raise Refused(f"{doubt}. Or name a snapshot, with --snapshot ID")
     copy = find(restic, found, volume, wish)
     _require_unused(settings, volume)
-    if volume.path.is_symlink() or volume.path.is_mount():
-        raise Failure(f"{volume.path} is a link or a mount point, which can't be swapped")
+    require_swappable(volume)
     _tidy(volume)
     require_room(volume, copy.bytes or 0, free_bytes(volume))
     old = volume.read() or Record()

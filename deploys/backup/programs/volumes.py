@@ -13,7 +13,7 @@ from . import volume_pods as pods
 from .plane import stamp_saved
 from .restic import Restic
 from .settings import Settings
-from .volume_backup import TooLarge
+from .volume_backup import LeftOut, TooLarge
 from .volume_records import FOLDER, Record, Volume, locked, names
 from .volume_snapshots import REPLACED, Wish, copies
 
@@ -30,6 +30,7 @@ def parser() -> argparse.ArgumentParser:
     backup.add_argument("--verify", action="store_true", help="read each snapshot back")
     accept = add("accept", help="go on with data that began anew")
     accept.add_argument("claims", nargs="+", metavar="NAMESPACE/CLAIM")
+    accept.add_argument("--may-be-empty", action="store_true", help="also when it is emptied again")
     restore = add("restore", help="put back the newest snapshot before a time")
     for name in ("folder", "claim", "home"):
         restore.add_argument(name)
@@ -56,7 +57,7 @@ def main(settings: Settings, argv: list[str]) -> int:
         case "backup":
             back_up(settings, args.folders, args.allow_anew, args.verify)
         case "accept":
-            accept(settings, args.claims)
+            accept(settings, args.claims, args.may_be_empty)
         case "restore":
             restic, volume = Restic(settings.volumes_repository), Volume(settings, args.folder)
             wish = Wish(args.folder, args.claim, args.home, args.before, args.snapshot, args.in_use)
@@ -119,7 +120,7 @@ def back_up(settings: Settings, folders: list[str], allow_anew: bool, verify: bo
             except (Failure, OSError) as error:
                 print(f"{name}: {error}", file=sys.stderr)
                 # a retry would stop the pods for just as long
-                (undecided if isinstance(error, TooLarge) else failed).append(name)
+                (undecided if isinstance(error, TooLarge | LeftOut) else failed).append(name)
     if left := " ".join(failed + undecided):
         code = 1 if failed else NO_RETRY
         raise Failure(f"no complete backup on {settings.machine} of: {left}", code)
@@ -142,7 +143,7 @@ def _two_ways(settings: Settings, volume: Volume) -> str:
     )
 
 
-def accept(settings: Settings, claims: list[str]) -> None:
+def accept(settings: Settings, claims: list[str], may_be_empty: bool = False) -> None:
     with locked(settings):
         here = present(settings)
         if unknown := set(claims) - {volume.claim for volume in here}:
@@ -150,7 +151,7 @@ def accept(settings: Settings, claims: list[str]) -> None:
             raise Failure(f"{settings.machine} has no volume of {min(unknown)}. It has: {there}")
         for volume in here:
             if volume.claim in claims:
-                volume_backup.accept(volume)
+                volume_backup.accept(volume, may_be_empty)
                 print(f"{volume.claim} goes on with its present data, from its next backup on")
 
 
@@ -167,6 +168,7 @@ def plan(settings: Settings, wishes: list[Wish]) -> list[dict[str, object]]:
         try:
             copy = volume_restore.find(restic, found, volume, wish)
             row["snapshot"] = copy.to_json()
+            volume_restore.require_swappable(volume)
             volume_restore.require_room(volume, copy.bytes or 0, free)
         except volume_restore.Refused as refusal:
             row["problem"] = str(refusal)

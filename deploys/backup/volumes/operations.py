@@ -12,7 +12,7 @@ from pyinfra import state
 from pyinfra.api import StringCommand, operation
 from pyinfra.api.exceptions import DeployError
 
-from deploys.backup.volumes.names import PROGRAM, RESTIC, VOLUMES
+from deploys.backup.volumes.names import PROGRAM, VOLUMES
 from homelab import shell
 from operations.kubeadm import KUBECTL
 from operations.step import AGAIN, fail_unanswered, or_else, step_script
@@ -97,20 +97,11 @@ def back_up(advice: str, verify: bool = False) -> Generator[StringCommand, None,
 
 
 @operation()
-def save_replaced(
-    folders: Mapping[str, str], by_id: bool = False
-) -> Generator[StringCommand, None, None]:
-    """Save ``folders`` whose pods have ended, so that only their id restores them.
-
-    ``by_id``: it also works beside an unreadable snapshot, which fails restic's own "latest".
-    """
+def save_replaced(folders: Mapping[str, str]) -> Generator[StringCommand, None, None]:
+    """Save ``folders`` whose pods have ended, so that only their id restores them."""
     for folder, claim in folders.items():
-        save = shlex.join((RESTIC, "backup", "--quiet", f"--tag=replaced/{claim}", folder))
-        read = shlex.join((RESTIC, "--no-lock", "dump", f"--tag=replaced/{claim}", "latest", "/"))
-        both = f"cd {VOLUMES} && {save} && {read} >/dev/null"
-        if by_id:
-            both = shlex.join((PROGRAM, "keep", folder, claim))
-        script = f"[ ! -d {VOLUMES}/{shlex.quote(folder)} ] || {{ {both}; }}"
+        keep = shlex.join((PROGRAM, "keep", folder, claim))
+        script = f"[ ! -d {VOLUMES}/{shlex.quote(folder)} ] || {keep}"
         yield StringCommand(step_script(or_else(script, f"echo {shlex.quote(STOPPED)}")))
 
 

@@ -40,7 +40,6 @@ def fill_volumes(plan: Plan, machine: Machine) -> None:
         steps.save_replaced(
             name="Volumes: save the replicas",
             folders=replicas,
-            by_id=bool(plan.request.snapshot),
             _timeout=reading.LIMIT_S,
         )
     if here and plan.request.start:

@@ -181,6 +181,17 @@ def test_an_emptied_volume_counts_again_only_when_it_is_accepted(worker):
     assert worker.kinds() == ["consistent", "anew", "anew", "consistent"]
 
 
+@pytest.mark.parametrize(("options", "code"), [((), 75), (("--may-be-empty",), 0)])
+def test_an_accepted_empty_volume_is_guarded_again_when_it_has_data(worker, options, code):
+    (worker.folder / "file").unlink()
+    worker.does("accept", *options, CLAIM)
+    worker.does()
+    worker.write({"file": "good"})
+    worker.does()
+    (worker.folder / "file").unlink()
+    assert worker.run() == code
+
+
 @pytest.mark.parametrize("seed", range(20))
 def test_other_kinds_of_snapshots_neither_thin_nor_hide_the_good_ones(seed):
     dice, now = random.Random(seed), datetime(2030, 1, 1, tzinfo=UTC)
