@@ -17,5 +17,7 @@ rm -rf "$folder"
 mkdir -m 0700 "$folder"
 cd /etc/systemd/network 2>/dev/null || exit 0
 for file in *.link *.netdev *.network; do
+	# The copies are readable by all, so a tunnel with its secret key stays behind.
+	! grep -qsE '^\s*(Private|Preshared)?Key\s*=' "./$file" || continue
 	[ ! -f "$file" ] || echo "file $file $(base64 -w0 "./$file")"
 done
