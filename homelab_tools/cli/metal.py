@@ -21,6 +21,9 @@ homelab metal install"""
 class _Metal(Command, click.Group):
     command_class = Command
 
+    def list_commands(self, ctx: click.Context) -> list[str]:
+        return [*self.commands]  # in the order of use
+
     def invoke(self, ctx: click.Context) -> Any:
         from homelab_tools.lab.errors import LabError
 
@@ -66,7 +69,7 @@ _names = click.argument("names", nargs=-1, metavar="[MACHINE]...")
 @_key
 @init.site_options
 def discover(**given: Any) -> None:
-    """Start the live system on the boxes, and make a folder with their inventory.
+    """Boot the boxes, and make a folder with their inventory.
 
     No disk is changed. If the folder has an inventory, this prints the new machines for it.
     """
@@ -98,7 +101,7 @@ def burn_in(names: tuple[str, ...], minutes: float, inventory: Path, **boot: Any
 def install(
     names: tuple[str, ...], erase: str, inventory: Path, yes: bool, dry: bool, **boot: Any
 ) -> None:
-    """Install Debian 13 on the declared disk of each machine that does not run yet."""
+    """Install Debian 13 on each machine that does not run yet."""
     from homelab_tools.init.answers import words
     from homelab_tools.metal.find import Boot
     from homelab_tools.metal.install import install
@@ -112,7 +115,7 @@ def install(
 @inventory_option
 @runs.yes_option
 def kexec(name: str, image: Path | None, kernel_options: str, inventory: Path, yes: bool) -> None:
-    """Start the live system on a machine that runs, to install it again."""
+    """Start the live system on a running machine. Then install it again."""
     from homelab_tools.metal import find, kexec, live
     from homelab_tools.metal.image import obtain
 

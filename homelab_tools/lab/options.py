@@ -50,7 +50,7 @@ def _options(size: bool = False) -> Parser:
         shared.add_argument("--files", metavar="FOLDER", default=none, help=FILES)
         text = "create the twin of this site, on machines with the same names"
         shared.add_argument("--like", metavar="INVENTORY", default=none, help=text)
-        text = f"the VMs' Debian release; clusters were tested only on {SUITES[0]}"
+        text = f"the VMs' Debian release; default: {SUITES[0]}"
         shared.add_argument("--suite", choices=SUITES, default=none, help=text)
     return shared
 

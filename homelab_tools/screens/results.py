@@ -28,7 +28,7 @@ def result(request: Request, run: Run, changed: int, unreached: Sequence[str]) -
         but = f", but for {missing}: not reached, perhaps off already" if missing else ""
         return Result(f"{site.name} is switched off{but}", hint("wake"))
     if request.command == "reset":
-        return _of_reset(request, unreached)
+        return _of_reset(request, run, unreached)
     if left := ", ".join(window.LEFT):
         return Result(f"Not updated, outside of the window: {left}", hint("patch"))
     if not changed:
@@ -47,14 +47,16 @@ def result(request: Request, run: Run, changed: int, unreached: Sequence[str]) -
     return Result(f"Changed {changed} of {count(len(site.machines), 'machine')}", hint("status"))
 
 
-def _of_reset(request: Request, unreached: Sequence[str]) -> Result:
+def _of_reset(request: Request, run: Run, unreached: Sequence[str]) -> Result:
     if machine := request.data.get("machine"):
         text = f"{machine} has left the cluster, and is wiped"
         if machine in unreached:
             text = f"{machine} has left the cluster; it was not reached, so it is not wiped"
         if "break_quorum" in request.data:  # a warning says if the cluster still lists it
             text = f"{machine} is {'not reached, and not ' * (machine in unreached)}wiped"
-        return Result(text, f"remove it from the inventory, or let it join again: {hint('deploy')}")
+        planes = [one.name for one in derived.control_planes(run.site)]
+        way = "declare a successor" if machine in planes else "remove it from the inventory"
+        return Result(text, f"{way}, or let it join again: {hint('deploy')}")
     if unreached:
         text = f"Not reached, and not wiped: {', '.join(unreached)}. All other machines are wiped"
         return Result(text, f"switch them on, then: {request.again()}", Exit.FAILED)

@@ -210,7 +210,7 @@ def report(request: pytest.FixtureRequest, rig: Rig) -> Report:
     if on_vms(request.config):
         return Report(rig, folder, "faults-vms", "Faults of VMs and what a client saw of them")
     if rig.site.kubernetes.cni == "bridge":
-        return Report(rig, folder, "faults-bridge", "Faults with the small pod network")
+        return Report(rig, folder, "faults-bridge", "Faults with the pod network bridge")
     return Report(rig, folder)
 
 

@@ -96,7 +96,7 @@ def test_the_migration_goes_on_under_load(rig: Rig, report: Report, migrating: P
         assert done.returncode == 0, done.output[-3000:]
         return began
 
-    title = "Cilium replaces the small pod network and kube-proxy on all other machines"
+    title = "Cilium replaces the pod network bridge and kube-proxy on all other machines"
     aims = {"vip": 1.0, "reads": 1.0, "writes": 1.0}
     fault = Fault("migration", title, "neither", migrate, None, aims, hold=0)
     measured = measure(rig, fault, rig.unique("migration"))

@@ -73,11 +73,13 @@ class Request:
         named = self.namespace or self.machine or self.claim or self.only
         if not named or not found or claims - set(map(str, found)):
             there = ", ".join(f"{volume} on {volume.home}" for volume in volumes) or "none"
-            raise DeployError(
-                "name whose volumes to restore: --data namespace=NAME, namespace=all, "
-                "machine=NAME, claim=NAMESPACE/CLAIM or only=missing. A volume must match all that "
-                f"you give. There are: {there}"
+            problem = (
+                "no such volume: it must match all that you give"
+                if named
+                else "name whose volumes to restore: --data namespace=NAME, --data namespace=all, "
+                "--data machine=NAME, --data claim=NAMESPACE/CLAIM or --data only=missing"
             )
+            raise DeployError(f"{problem}. There are: {there}")
         return found
 
 
