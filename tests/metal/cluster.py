@@ -39,11 +39,20 @@ def declare_only_the_last_machine(rack):
     changes = FOR_THE_LAB.format(**values, bundle=str(made.folder))
     inventory.write_text(inventory.read_text().replace("\ncontrol_plane = ", changes))
     lock.beside(inventory).write_text(lock.text(made.site.lock))
-    site, status, served = load_site(inventory), rack.folder / "status", rack.folder / "mirror"
-    status.write_text(rack.ssh(site.machines[0], "cat /var/lib/dpkg/status") + "\n")
-    rack.ssh(site.machines[0], NO_TRANSLATIONS)  # the mirror has none
-    rack.ssh(site.machines[0], LATE_TIMERS)
-    packages = needed_packages(site, site.machines[0], container=False)
+    site = load_site(inventory)
+    adapt(rack, site.machines[0])
+    serve_packages_and_time(rack, site, site.machines[0])
+
+
+def adapt(rack, machine):
+    rack.ssh(machine, NO_TRANSLATIONS)  # the mirror has none
+    rack.ssh(machine, LATE_TIMERS)
+
+
+def serve_packages_and_time(rack, site, machine):
+    status, served = rack.folder / "status", rack.folder / "mirror"
+    status.write_text(rack.ssh(machine, "cat /var/lib/dpkg/status") + "\n")
+    packages = needed_packages(site, machine, container=False)
     mirror.fill(served, image.SUITE, status, packages, image.COMPONENTS)
     rack.on_router(sys.executable, "-m", "http.server", "-b", str(GATEWAY), "-d", str(served), "80")
     rack.on_router(sys.executable, "-m", time_server.MODULE, str(GATEWAY))

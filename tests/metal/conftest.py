@@ -2,17 +2,13 @@
 
 import pytest
 
-from homelab_tools.lab import debian
-from homelab_tools.metal import image, usb
-from tests.metal.rack import Rack
-
-NEEDED = ("qemu-system-x86", "ovmf", "ethtool", "iproute2", "openssh-client", "fdisk")
+from homelab_tools.metal import usb
+from tests.metal.rack import Rack, prepare
 
 
 @pytest.fixture(scope="module")
 def rack(tmp_path_factory):
-    debian.install_needed((*NEEDED, *usb.PACKAGES))
-    image.obtain(None)  # the rack has no internet
+    prepare(*usb.PACKAGES)
     with Rack(tmp_path_factory.mktemp("metal")) as rack:
         rack.connect()
         yield rack

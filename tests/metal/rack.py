@@ -8,29 +8,40 @@ import subprocess
 import sys
 from contextlib import ExitStack
 from dataclasses import dataclass, field
+from functools import cache
 from pathlib import Path
 
 import pexpect
 
-from homelab_tools.lab import netns
+from homelab_tools.lab import debian, netns
 from homelab_tools.lab.paths import REPO
 from homelab_tools.lab.plan import GATEWAY, SUBNET
 from homelab_tools.lab.shell import run
 from homelab_tools.lab.vms import accel, create_vms, tsc
+from homelab_tools.metal import image
 
+NEEDED = ("qemu-system-x86", "ovmf", "ethtool", "iproute2", "openssh-client", "fdisk")
 SWITCH, ROUTER = "homelab-metal", "homelab-metal-router"
 PORT, CONTROLLER = "lan", SUBNET[2]
 DHCP = f"{SUBNET[100]}-{SUBNET[199]}"
 SECONDS = 3600
 OVMF = Path("/usr/share/OVMF")
-ACCEL = "tcg" if accel.why_no_kvm() else "kvm"
-# The reasons are in create_vms.py.
-KERNEL_OPTIONS = (
-    f"console=ttyS0 {create_vms.QUICK}{create_vms.EMULATED[ACCEL]} transparent_hugepage=never"
-    f" nosoftlockup tsc_early_khz={tsc.kilohertz()}"
-)
 # ssh takes the home folder from /etc/passwd.
 OWN_HOME = 'mount --bind "$HOME/passwd" /etc/passwd && exec "$@"'
+
+
+@cache
+def accelerator():
+    return "tcg" if accel.why_no_kvm() else "kvm"
+
+
+@cache
+def kernel_options():
+    """The reasons are in create_vms.py."""
+    return (
+        f"console=ttyS0 {create_vms.QUICK}{create_vms.EMULATED[accelerator()]}"
+        f" transparent_hugepage=never nosoftlockup tsc_early_khz={tsc.kilohertz()}"
+    )
 
 
 @dataclass
@@ -42,11 +53,14 @@ class Box:
     uefi: bool
     serials: tuple[str, str]
     stick: Path | None = None
+    offloads: bool = True  # Open vSwitch fills in no checksums
     process: subprocess.Popen | None = field(default=None, repr=False)
 
     def __post_init__(self):
         self.folder.mkdir()
         self.macs = [f"52:54:00:77:{self.number:02x}:0{leg}" for leg in (1, 2, 3)]
+        self.name = f"box{self.number}"
+        self.taps = [f"{self.name}-{leg}" for leg in range(3)]
         self.target, self.data = self.folder / "target.raw", self.folder / "data.raw"
         run(["truncate", "--size=16G", self.target])
         run(["mkfs.ext4", "-q", "-L", "photos", "-d", REPO / "docs", self.data, "64M"])
@@ -61,7 +75,8 @@ class Box:
         words = [
             *("qemu-system-x86_64", "-nodefaults", "-display", "none", "-m", "2048"),
             *("-smp", "2" if self.uefi else "1"),  # a control plane needs two
-            *("-machine", "q35", "-accel", ACCEL, "-cpu", "max", "-device", "virtio-rng-pci"),
+            *("-machine", "q35", "-accel", accelerator(), "-cpu", "max"),
+            *("-device", "virtio-rng-pci"),
             *("-uuid", "03000200-0400-0500-0006-000700080009", "-rtc", "base=2015-01-01"),
             *("-chardev", f"file,id=console,path={self.folder}/console,append=on"),
             *("-serial", "chardev:console", *self._disks(), *self._ports()),
@@ -90,14 +105,14 @@ class Box:
 
     def _ports(self):
         """Without QEMU's ROM, which is iPXE already, UEFI uses its own network boot."""
-        for leg, mac in enumerate(self.macs):
-            tap = f"box{self.number}-{leg}"
+        plain = "" if self.offloads else ",vnet_hdr=off"
+        for leg, (mac, tap) in enumerate(zip(self.macs, self.taps, strict=True)):
             add = _ip("tuntap", "add", tap, "mode", "tap")
             if not subprocess.run(add, capture_output=True).returncode:  # else it exists
                 run(_ip("link", "set", tap, "master", PORT, "up"))
             boots = leg == 0 and not self.stick
             options = ",bootindex=3" * boots + ",romfile=" * (self.uefi or not boots)
-            yield from ("-netdev", f"tap,id={tap},ifname={tap},script=no,downscript=no")
+            yield from ("-netdev", f"tap,id={tap},ifname={tap},script=no,downscript=no{plain}")
             device = f"virtio-net-pci,netdev={tap},mac={mac},speed=1000,duplex=full{options}"
             yield from ("-device", device)
 
@@ -106,38 +121,52 @@ def _ip(*words):
     return ["ip", "-n", SWITCH, *words]
 
 
+def prepare(*packages):
+    """What needs the internet, which the rack has not."""
+    debian.install_needed((*NEEDED, *packages))
+    image.obtain(None)
+
+
 class Rack(ExitStack):
     def __init__(self, folder):
         super().__init__()
         self.folder, self.home, self.site = folder, folder / "home", folder / "home/rack"
-        self.boxes = []
+        self.boxes, self.variables = [], {}
         (self.home / ".ssh").mkdir(parents=True)
         self.key = self.home / ".ssh/id_ed25519"
         run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.key])
         passwd = Path("/etc/passwd").read_text()
         (self.home / "passwd").write_text(passwd.replace(":/root:", f":{self.home}:", 1))
 
-    def connect(self):
+    def connect(self, lab=None):
+        """With a lab of containers, its gateway is the router, and has a name server already."""
+        self.router = lab.paths.netns if lab else ROUTER
         self.callback(netns.restore_folder, netns.folder_is())
-        for name in (SWITCH, ROUTER):
+        for name in (SWITCH,) if lab else (SWITCH, ROUTER):
             netns.remove(name)  # that of a crashed run
             netns.create(name)
             self.callback(netns.remove, name)
         run(_ip("link", "add", PORT, "address", "52:54:00:77:00:02", "up", "type", "bridge"))
         run(_ip("address", "add", f"{CONTROLLER}/24", "dev", PORT))
-        run(_ip("link", "add", "router", "type", "veth", "peer", PORT, "netns", ROUTER))
+        run(_ip("link", "add", "router", "type", "veth", "peer", PORT, "netns", self.router))
         run(_ip("link", "set", "router", "master", PORT, "up"))
-        run(["ip", "-n", ROUTER, "address", "add", f"{GATEWAY}/24", "dev", PORT])
-        run(["ip", "-n", ROUTER, "link", "set", PORT, "up"])
-        run(netns.inside(ROUTER, ["ethtool", "--offload", PORT, "tx", "off"]))
+        there = ["ip", "-n", self.router]
+        if lab:
+            bridge = run([*there, "-brief", "address", "show", "to", str(GATEWAY)]).split()[0]
+            run([*there, "link", "set", PORT, "master", bridge])
+        else:
+            run([*there, "address", "add", f"{GATEWAY}/24", "dev", PORT])
+        run([*there, "link", "set", PORT, "up"])
+        run(netns.inside(self.router, ["ethtool", "--offload", PORT, "tx", "off"]))
         self.on_router(
             *("dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--pid-file="),
             *("--leasefile-ro", "--no-ping", "--no-hosts", "--no-resolv", "--local=/#/"),
             *(f"--address=/#/{GATEWAY}", f"--dhcp-range={DHCP.replace('-', ',')}"),
+            *(("--port=0", f"--dhcp-option=option:dns-server,{GATEWAY}") if lab else ()),
         )
 
     def on_router(self, *words):
-        process = subprocess.Popen(netns.inside(ROUTER, words), cwd=REPO)
+        process = subprocess.Popen(netns.inside(self.router, words), cwd=REPO)
         self.callback(process.wait)
         self.callback(process.terminate)
 
@@ -151,6 +180,7 @@ class Rack(ExitStack):
         """A command on the controller's terminal."""
         inside = netns.inside(SWITCH, ["unshare", "--mount", "sh", "-c", OWN_HOME, "sh", *words])
         own = {"HOME": str(self.home), "PYTHONPATH": str(REPO), "HOMELAB_COMMAND": "homelab"}
+        own |= self.variables
         log = self.enter_context((self.folder / "terminal.txt").open("a"))
         terminal = pexpect.spawn(
             inside[0], inside[1:], SECONDS, cwd=self.site if self.site.exists() else self.home,
@@ -165,7 +195,7 @@ class Rack(ExitStack):
         return self.type(sys.executable, "-m", "homelab_tools.cli", *words)
 
     def metal(self, *words):
-        return self.homelab("metal", *words, "--kernel-options", KERNEL_OPTIONS)
+        return self.homelab("metal", *words, "--kernel-options", kernel_options())
 
     def ssh(self, machine, script):
         """Only with the pinned host key."""
@@ -173,6 +203,12 @@ class Rack(ExitStack):
         code, screen = end(self.type("ssh", "-oBatchMode=yes", *login, script))
         assert code == 0, screen
         return screen.strip()
+
+
+def done(terminal):
+    code, screen = end(terminal)
+    assert code == 0, screen
+    return screen
 
 
 def end(terminal):
