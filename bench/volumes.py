@@ -32,6 +32,11 @@ LAUNCH = (
     "import sys; sys.path.insert(0, sys.argv.pop(1)); from programs import launch, volumes; "
     "sys.exit(launch(volumes.main, sys.argv.pop(1)))"
 )
+SAVING = "restore over data, restic saves it too"
+SAVE_AND_RESTORE = (
+    f"restic backup -q --force {NAME} && restic dump latest / && "
+    "restic restore -q --target . --verify latest && sync -f ."
+)
 APPLICATION = """
 import select, sys, time
 longest, last = 0, time.monotonic()
@@ -49,10 +54,11 @@ together (PSS, read every 0.1 s). The next backup is the median of five runs, ea
 of one. A run begins with nothing of volume and repository in the page cache.
 
 Plain restic is `restic backup FOLDER`, which stops nothing and so gives no consistent copy, and
-`restic restore --verify latest` into an empty folder, then `sync -f`. The smallest size has two
-more rows: restic without `--verify`, and a restore over data, where only the toolkit saves the
-replaced data and reads it back. If the changes take more than 1.3 s at the speed of the last
-backup, the toolkit runs restic twice, so that the pod stands still only for the second run.
+`restic restore --verify latest` into an empty folder, then `sync -f`. The smallest size has three
+more rows. In one, restic has no `--verify`. In a restore over data, the toolkit also saves the
+replaced data and reads it back, and so misses the target; in the last row restic does the same, by
+`backup --force` and `dump`. If the changes take more than 1.3 s at the speed of the last backup,
+the toolkit runs restic twice, so that the pod stands still only for the second run.
 """
 Figure = dict[str, float]
 
@@ -140,12 +146,13 @@ def measure(top: Path, gb: float, more: bool) -> list[dict[str, Any]]:
         shutil.rmtree(folder)
         plain["restore, restic without `--verify`"] = timed(top, *by_restic)
         plain["restore over data"] = timed(top, *by_restic, "--verify")
+        plain[SAVING] = timed(top, "sh", "-c", SAVE_AND_RESTORE)
     program = (sys.executable, "-S", "-c", LAUNCH, f"{REPO}/deploys/backup", f"{top}/settings")
     restore = (*program, "restore", NAME, CLAIM, "w1", "9999-12-31")
     ours = cycle(program, restore)
     if more:
         ours["restore, restic without `--verify`"] = ours["restore"]
-        ours["restore over data"] = timed(top, *restore)
+        ours["restore over data"] = ours[SAVING] = timed(top, *restore)
     return [{"gb": gb, "step": step, "toolkit": ours[step], "restic": plain[step]} for step in ours]
 
 
