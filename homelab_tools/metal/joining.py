@@ -23,6 +23,8 @@ def joining(site: Site, proposer: Proposer, found: Sequence[Found], wishes: Wish
         services = answers.wish("load_balancer_range", network.load_balancer_range)
         proposer.in_use |= {*services.each()}
     proposer.in_use |= {vip}
+    # No note about etcd's disk: the proposer takes the first boxes for control planes.
+    proposer.boxes = [replace(box, spinning_disk=False) for box in proposer.boxes]
     dhcp = answers.wish("dhcp_range", network.dhcp_range) if network.dhcp_range else None
     known = {"gateway": IPv4Address(network.gateway), "dhcp_range": wishes.dhcp_range or dhcp}
     proposal = with_disks(proposer(replace(wishes, **known)), found)  # type: ignore[arg-type]

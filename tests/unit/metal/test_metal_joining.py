@@ -36,3 +36,8 @@ def test_what_does_not_fit_is_said():
     machine, notes = propose((), "192.168.0.21/24")
     assert machine.disk is None
     assert all(words in notes for words in ("none has 16 GB", "reserve it", "machines[4].address"))
+
+
+def test_a_new_worker_gets_no_warning_about_etcd():
+    _, notes = propose((Disk("/dev/sda", 10**11, serial="S", rotates=True),), "192.168.0.150/24")
+    assert "spins" not in notes
