@@ -82,7 +82,9 @@ def start(machine: Machine, network: dict[str, bytes], image: Path, arguments: s
         if time.monotonic() > end:
             raise MetalError(f"{machine.name} does not stop. See why there: systemctl list-jobs")
         time.sleep(2)
-    click.echo(f"{machine.name} starts it. Next: {hint('metal install', machine.name)}")
+    click.echo(
+        f"{machine.name} starts it: leave it on. Next: {hint('metal install', machine.name)}"
+    )
 
 
 def _send(login: ssh.Login, name: str, write: Callable[[BufferedIOBase], None]) -> None:
