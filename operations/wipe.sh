@@ -4,7 +4,7 @@
 # containers are then without processes, as after a boot, and can be deleted.
 : "${claim?}" "${tokens?}" "${way_back?}"
 unmount() { # errors are ignored, because a mount may go with another one
-	awk -v below="^$1" '$2 ~ below { print $2 }' /proc/mounts | sort -r |
+	awk -v below="$1" 'index($2, below) == 1 { print $2 }' /proc/mounts | sort -r |
 		xargs -r umount -l 2>/dev/null || :
 }
 systemctl stop kubelet 2>/dev/null || :
@@ -35,8 +35,10 @@ if [ -n "$containerd_ran" ]; then
 	systemctl restart containerd
 fi
 systemctl try-restart crio 2>/dev/null || : # a restore may have installed another version
-unmount /var/lib/kubelet/pods/
-! grep ' /var/lib/kubelet/pods/' /proc/mounts >&2 || {
+# As /proc/mounts names it: kubelet's folder may be a link to another disk.
+of_pods=$(readlink -m /var/lib/kubelet/pods | sed 's/ /\\040/g')/
+unmount "$of_pods"
+! grep -F " $of_pods" /proc/mounts >&2 || {
 	echo 'can not unmount these volumes, and would delete their data; reboot, then run the same command' >&2
 	exit 1
 }

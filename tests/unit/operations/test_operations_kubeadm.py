@@ -224,6 +224,16 @@ def test_a_wipe_unmounts_only_the_volumes_of_pods(machine: Machine) -> None:
     assert "/var/lib/kubelet/plugins" in mounts
 
 
+def test_a_wipe_spares_volumes_if_kubelets_folder_is_a_link(machine: Machine) -> None:
+    machine.does(
+        "mkdir -p /root/disk/pods/uid/v /root/volume; ln -sT /root/disk /var/lib/kubelet\n"
+        "echo precious > /root/volume/data\n"
+        "mount --bind /root/volume /var/lib/kubelet/pods/uid/v"
+    )
+    machine.does(step_script(WIPE))
+    assert machine.read("/root/volume/data") == "precious\n"
+
+
 def test_certificates_that_the_cas_can_sign_again_are_deleted(machine: Machine) -> None:
     used_control_plane(machine).does(step_script(FORGET_LEAVES))
     assert machine.files(*FOLDERS) == EVERYTHING - LEAVES
