@@ -107,6 +107,8 @@ def _save_present(planes: list[str], command: str) -> bool:
         try:
             if pinned := _save(plane, catalogue.BEFORE_RESTORE, option):
                 logger.info(f"to undo this restore: {command}{pinned}")
+                if option:
+                    logger.warning(f"{plane} has no quorum: that backup may lack the last changes")
                 return True
         except Failure as failure:
             faults[plane] = failure

@@ -13,7 +13,14 @@ from pathlib import Path
 
 import pytest
 
-from deploys.backup.programs import volume_backup, volume_reader, volume_records, volume_restore
+from deploys.backup.programs import (
+    volume_backup,
+    volume_files,
+    volume_reader,
+    volume_records,
+    volume_repository,
+    volume_restore,
+)
 from tests.unit.backup.repositories import install, machine, released, spoil
 from tests.unit.backup.volume_machine import CLAIM, NAME, RESTORE, TAG, Worker, content
 
@@ -400,8 +407,39 @@ def test_a_mount_in_a_volume_is_neither_left_out_silently_nor_deleted(worker, tm
     (point := worker.folder / "my films").mkdir()
     (disk / "film").write_text("long")
     assert mounted("backup", "--verify") == (75, True)
-    assert worker.kinds() == ["consistent"] * 2
+    assert worker.kinds() == ["consistent", "in-use"]
     (disk / "CACHEDIR.TAG").write_text(TAG)
     assert mounted("backup") == (0, False)
     assert mounted(*RESTORE) == (1, True)
     assert (disk / "film").read_text() == "long"
+
+
+def test_a_drill_reads_data_before_it_thins_it(worker, monkeypatch):
+    monkeypatch.setattr(volume_repository, "WHOLE", -1)
+    (with_data,) = worker.asks("list")
+    (worker.folder / "file").unlink()
+    worker.does("accept", "--may-be-empty", CLAIM)
+    worker.does()
+    assert with_data["id"][:8] in worker.does("drill")
+
+
+def test_a_folder_that_was_covered_does_not_count_when_it_is_back(worker, tmp_path):
+    covered = worker.folder.rename(tmp_path / "covered")
+    worker.write({"file": "on another disk"})
+    worker.does("accept", CLAIM)
+    worker.does()
+    disk = worker.folder.rename(tmp_path / "disk")
+    covered.rename(worker.folder)
+    assert worker.run() == 75
+    shutil.rmtree(worker.folder)
+    disk.rename(worker.folder)
+    worker.does()
+
+
+@pytest.mark.parametrize(("device", "used"), [("8:17", True), ("8:18", False)])
+def test_the_pods_of_a_disk_on_the_volumes_folder_are_found(blank, monkeypatch, device, used):
+    blank.pod(2**30)
+    (blank.settings.proc / f"{2**30}/mountinfo").write_text(f"2 1 {device} /sub /data rw\n")
+    monkeypatch.setattr(volume_files, "MOUNTS", blank.settings.proc / "mounts")
+    volume_files.MOUNTS.write_text(f"2 1 8:17 / {blank.folder} rw\n")
+    assert blank.asks("folders", "--sizes")[0]["used"] == used

@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 import time
 from contextlib import suppress
+from pathlib import Path
 
 from . import Failure, volume_reader
 from . import volume_files as files
@@ -43,18 +44,21 @@ def back_up(settings: Settings, restic: Restic, volume: Volume) -> Record:
     finally:
         with suppress(Failure):  # then the doubts stay in the record
             settle_doubts(restic, volume, record)
-    _require_whole(volume)
+    if points := _left_out(volume):
+        raise LeftOut(
+            f"what is mounted at {str(points[0])!r} was not saved, and the rest has the tag "
+            f"{IN_USE}. Move its files into the volume, or leave it out by a file {files.TAG}"
+        )
+    if not record.anew:
+        volume.retire_others()
     return record
 
 
-def _require_whole(volume: Volume) -> None:
+def _left_out(volume: Volume) -> list[Path]:
     """restic's own view of the volume has no other mounts: volume_reader.py."""
-    for point in files.mounts_in(volume.path):
-        if not any(point.is_relative_to(volume.path / c) for c in files.survey(volume.path).caches):
-            raise LeftOut(
-                f"what is mounted at {str(point)!r} was not saved, only the rest. Mount it as a "
-                f"volume of its own, or leave it out by a file {files.TAG}: docs/volumes.md"
-            )
+    points = files.mounts_in(volume.path)
+    caches = [volume.path / cache for cache in files.survey(volume.path).caches] if points else []
+    return [point for point in points if not any(map(point.is_relative_to, caches))]
 
 
 def accept(volume: Volume, may_be_empty: bool = False) -> None:
@@ -158,6 +162,8 @@ def _copy_at_rest(
 ) -> None:
     doubt = f"run={os.urandom(6).hex()}"
     tags = [*_tags(volume, record, rest), doubt]
+    if _left_out(volume):  # it must neither hide nor thin the whole ones
+        tags.append(IN_USE)
     with volume_reader.opened(settings, restic, volume.path, tags, rest.caches) as reader:
         record.doubts.append(doubt)
         record.had_data |= rest.bytes > 0

@@ -152,11 +152,17 @@ def carry_over(old: Path, new: Path) -> dict[str, bool]:
     return whole
 
 
+def mounts() -> dict[Path, tuple[str, str]]:
+    """Device and source by mount point: fields 3 to 5 of proc_pid_mountinfo(5)."""
+    rows = (line.split(" ") for line in os.fsdecode(MOUNTS.read_bytes()).split("\n") if line)
+    return {
+        Path(re.sub(r"\\([0-7]{3})", lambda code: chr(int(code[1], 8)), point)): (device, source)
+        for _, _, device, source, point, *_ in rows
+    }
+
+
 def mounts_in(top: Path) -> list[Path]:
-    """The mount points below ``top``: field 5 of proc_pid_mountinfo(5), with octal escapes."""
-    fields = (line.split(b" ")[4] for line in MOUNTS.read_bytes().split(b"\n") if line)
-    names = (re.sub(rb"\\(\d{3})", lambda code: bytes([int(code[1], 8)]), one) for one in fields)
-    return [Path(os.fsdecode(name)) for name in names if name.startswith(bytes(top) + b"/")]
+    return [point for point in mounts() if top in point.parents]
 
 
 def is_real_folder(path: Path) -> bool:

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from .restic import TooSlow
 from .settings import Settings
+from .volume_files import mounts
 
 STOPPED = "homelab-stopped"  # in /run: the id of each stopped process
 GUARD = 'read -r _; [ ! -e "$0" ] || for id in $(cat "$0"); do kill -CONT "$id"; done'
@@ -29,12 +30,20 @@ def is_source(source: str, folder: str, inside: str = "") -> bool:
 
 def users(settings: Settings, folder: str, inside: str = "") -> set[int]:
     """The pods' processes that have mounted it. The source is field 4 of proc_pid_mountinfo(5)."""
+    # What is mounted on the folder has a source without the folder's name.
+    disk = None if inside else mounts().get(settings.volumes.resolve() / folder)
+
+    def has_it(line: str) -> bool:
+        _, _, device, source, *_ = line.split(" ")
+        on_disk = disk and device == disk[0] and Path(source).is_relative_to(disk[1])
+        return bool(on_disk) or is_source(source, folder, inside)
+
     return {
         int(process.name)
         for process in settings.proc.iterdir()
         if process.name.isdecimal() and "kubepods" in _read(process / "cgroup")
         for line in _read(process / "mountinfo").split("\n")
-        if folder in line and is_source(line.split(" ")[3], folder, inside)
+        if line and (disk or folder in line) and has_it(line)
     }
 
 

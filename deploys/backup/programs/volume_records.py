@@ -6,8 +6,9 @@ import fcntl
 import json
 import os
 import re
+import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import asdict, dataclass, field, fields
 from pathlib import Path
 
@@ -70,12 +71,22 @@ class Volume:
 
     def write(self, record: Record, folder: Path | None = None) -> None:
         """``folder``: the one that is about to become the volume."""
+        self._write(asdict(record), self._file(folder or self.path))
+
+    def retire_others(self) -> None:
+        """A folder that a mount covers has old data if it shows again."""
+        for file in {*self.private.glob("*.json")} - {self._file(self.path)}:
+            with suppress(ValueError):
+                if not (data := json.loads(file.read_text())).get("anew"):
+                    self._write(data | {"anew": True, "series": time.time_ns()}, file)
+
+    def _write(self, data: dict[str, object], target: Path) -> None:
         self.private.mkdir(exist_ok=True)
         with (draft := self.private / "draft").open("w") as file:
-            json.dump(asdict(record), file)
+            json.dump(data, file)
             file.flush()
             os.fsync(file.fileno())
-        draft.replace(self._file(folder or self.path))
+        draft.replace(target)
 
     def _file(self, folder: Path) -> Path:
         return self.private / f"{files.birth(folder)}.json"

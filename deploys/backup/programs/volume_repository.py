@@ -33,7 +33,8 @@ def drill(settings: Settings) -> None:
     """
     restic, week = Restic(settings.volumes_repository), int(time.time() // (7 * 86400))
     found = copies(restic.snapshots())
-    newest = {copy.claim: copy for copy in found if copy.kind == CONSISTENT}
+    empty_first = sorted(found, key=lambda copy: copy.bytes != 0)  # reading these proves nothing
+    newest = {copy.claim: copy for copy in empty_first if copy.kind == CONSISTENT}
     small = sum(map(size_of(restic), newest.values())) <= WHOLE
     part = "100%" if small else f"{week % PARTS + 1}/{PARTS}"
     when_unlocked(restic, lambda: restic.check(part))
