@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Generator
 
+from pyinfra import host
 from pyinfra.api import StringCommand, operation
 
 from deploys.runtime import version
@@ -11,7 +12,7 @@ from deploys.runtime.documents.cni_bridge import cni_bridge
 from deploys.runtime.documents.kubelet import kubelet
 from deploys.runtime.documents.pod_routes import pod_routes
 from deploys.runtime.documents.runtime import runtime
-from homelab.artefacts import location, table
+from homelab.artefacts import images, location, table
 from homelab.artefacts.artefact import Artefact
 from homelab.artefacts.fetch import LIMIT
 from homelab.site import derived
@@ -82,13 +83,18 @@ def restart_runtime(service: str) -> Generator[StringCommand, None, None]:
     yield StringCommand(step_script(f"systemctl restart {service}"))
 
 
+def own_images(run: Run) -> tuple[Artefact, ...]:
+    """Those of the machine whose steps are being planned."""
+    return images.images_of(run.site, derived.machine(run.site, host.name))
+
+
 def load_images(run: Run, keep: bool = False) -> None:
     """Import the bundle's images. Without a bundle the runtime pulls images from a registry.
 
     ``keep``: keep those of the last bundle too, because the machine still runs them.
     """
     if run.site.artefacts.source == "bundle":
-        wanted = pin_artefacts(run.site, table.needed_images(run.site))
+        wanted = pin_artefacts(run.site, own_images(run))
         artefacts.load_images(
             name="Artefacts: images",
             wanted=wanted,

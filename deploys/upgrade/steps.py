@@ -69,7 +69,7 @@ def pull_images(run: Run) -> None:
     if run.outdated and run.site.artefacts.source != "bundle":
         upgrade.pull_images(
             name="Upgrade: images of the new version",
-            images=[image.reference for image in table.needed_images(run.site)],
+            images=[image.reference for image in node.own_images(run)],
             _timeout=node.TRANSFER_S,
         )
 

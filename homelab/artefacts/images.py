@@ -13,7 +13,7 @@ from homelab.artefacts.artefact import Artefact
 from homelab.artefacts.errors import ArtefactError
 from homelab.artefacts.manifest import EMPTY, Manifest
 from homelab.site import derived
-from homelab.site.model import Site
+from homelab.site.model import Machine, Site
 
 REGISTRY = "registry.k8s.io"  # kubeadm's default; the lock file has the names in this registry
 CONTROL_PLANE = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
@@ -69,6 +69,14 @@ def needed_images(site: Site, manifest: Manifest | None = None) -> tuple[Artefac
                 continue
             found += [pin] if pin.name in own else _all_tags(pin, held)
     return tuple(dict.fromkeys(found))
+
+
+def images_of(site: Site, machine: Machine) -> tuple[Artefact, ...]:
+    """The images that this node may run: a worker has no static pods."""
+    if machine in derived.control_planes(site):
+        return needed_images(site)
+    static = {f"{repository(site)}/{name}" for name in (*CONTROL_PLANE, "etcd")}
+    return tuple(one for one in needed_images(site) if one.name not in static)
 
 
 def valkey_of_argo_cd(site: Site) -> str:

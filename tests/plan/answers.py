@@ -24,6 +24,7 @@ from facts.kubernetes.nodes import Nodes
 from facts.layer import APPLIED, Layers
 from facts.preflight.survey import Survey, parse
 from homelab.artefacts import images, table
+from homelab.artefacts.images import images_of
 from homelab.documents.document import Layer
 from homelab.site import derived
 from homelab.site.model import Machine, Site
@@ -116,7 +117,7 @@ def _declared(run: Run, machine: Machine, survey: list[str]) -> list[Answer]:
         wanted = pin_artefacts(site, table.needed(site, machine))
         names = "\n".join(item.artefact.name for item in wanted)
         found.append((Installed().command(wanted), names))
-        pinned = [f"{item.reference} pinned" for item in table.needed_images(site)]
+        pinned = [f"{item.reference} pinned" for item in images_of(site, machine)]
         found.append((Images().command(site.kubernetes.runtime), "\n".join(pinned)))
     return found
 

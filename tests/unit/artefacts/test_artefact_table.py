@@ -12,8 +12,10 @@ from hypothesis import strategies as st
 from homelab.artefacts import table
 from homelab.artefacts.artefact import Artefact, is_safe_path
 from homelab.artefacts.errors import ArtefactError
+from homelab.artefacts.images import images_of
 from homelab.artefacts.location import url
 from homelab.artefacts.manifest import EMPTY
+from homelab.documents import kept
 from homelab.site import Api, Machine
 from tests.unit.artefacts.sites import CP, FILES, MACHINES, WORKER, bundled, make_bundle, rack
 from tests.unit.locks import COMPLETE, LOCK, VERSION
@@ -216,3 +218,11 @@ def test_every_relative_path_is_safe(
 def test_an_unsafe_path_is_refused(path: str) -> None:
     with pytest.raises(ArtefactError, match="not a safe relative path"):
         Artefact("x", "1", path, "binary")
+
+
+@pytest.mark.parametrize("settings", [{}, {"image_repository": "r.lan:5000/k8s"}])
+def test_a_worker_lacks_only_the_images_of_static_pods(settings):
+    site = rack(**settings)
+    assert images_of(site, CP) == table.needed_images(site)
+    lacking = {*images_of(site, CP)} - {*images_of(site, WORKER)}
+    assert {image.name.rpartition("/")[2] for image in lacking} == {*kept.NAMES}
