@@ -3,9 +3,13 @@
 # puts the function `conditions` in front of this, which calls `ask` for each condition.
 : "${gate?}" "${seconds?}"
 ask() { # NAME PROBE LOOK NUDGE
-	[ "$4" = : ] || has_nudge=yes
+	if [ -n "$is_nudging" ]; then
+		[ "$4" != : ] || return 0
+		has_nudge=yes
+		(eval "$4") >/dev/null 2>&1
+		return 0
+	fi
 	[ "${awaited:-$1}" = "$1" ] || return 0
-	(eval "$4") >/dev/null 2>&1
 	[ -z "$unmet" ] || [ -n "$is_last" ] || return 0
 	value=$(timeout 10 sh -c "$2" 2>&1) || {
 		unmet=${unmet:-$1}
@@ -22,7 +26,8 @@ awaited='' has_nudge=''
 while :; do
 	unmet='' details='' is_last=''
 	[ "$(date +%s)" -lt "$end" ] || is_last=yes
-	conditions
+	# Nudges come first: they take effect while the probes before theirs run.
+	for is_nudging in yes ''; do conditions; done
 	if [ -n "$awaited" ]; then
 		if [ -n "$unmet" ] && [ -z "$is_last" ]; then sleep 0.2; else awaited=''; fi
 		continue

@@ -48,6 +48,7 @@ def main() -> int:
 
 def approve(table: Mapping[str, Names]) -> None:
     requests = json.loads(kubectl("get", "csr", "-o", "json"))["items"]
+    users = {}
     for request in requests:
         if not is_pending(request):
             continue
@@ -56,8 +57,11 @@ def approve(table: Mapping[str, Names]) -> None:
         if reason:
             print(f"{name}: not approved: {reason}")
             continue
-        kubectl("certificate", "approve", name)
-        print(f"{name}: approved for {request['spec']['username']}")
+        users[name] = request["spec"]["username"]
+    if users:
+        kubectl("certificate", "approve", "--", *users)  # a request's name may look like a flag
+    for name, user in users.items():
+        print(f"{name}: approved for {user}")
 
 
 def kubectl(*arguments: str) -> str:

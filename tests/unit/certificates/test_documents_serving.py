@@ -168,8 +168,8 @@ def run_script(
 
 def test_the_script_approves_only_the_valid_request(tmp_path: Path) -> None:
     thief = csr(pem(names="DNS:api.lab.internal")) | {"metadata": {"name": "csr-2"}}
-    said, calls = run_script(tmp_path, [csr(), thief])
-    assert [line.split()[-3:] for line in calls] == [["certificate", "approve", "csr-1"]]
+    said, calls = run_script(tmp_path, [csr(), thief, csr() | {"metadata": {"name": "--force"}}])
+    assert [line.partition("certificate ")[2] for line in calls] == ["approve -- csr-1 --force"]
     assert "csr-1: approved for system:node:cp1" in said
     assert "csr-2: not approved: DNS:api.lab.internal: no name or address of cp1" in said
 

@@ -80,3 +80,8 @@ def test_another_answer_is_refused(output: list[str]) -> None:
     with pytest.raises(FactProcessError, match="expected met or open"):
         Met().process(output)
     assert Met.default() is False
+
+
+def test_a_nudge_comes_before_all_probes_and_may_fail(machine):
+    later = Condition("later", "true", "true", "touch /run/file; false")
+    machine.does(wait_script("first", [THERE, later], 0))
