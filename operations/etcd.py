@@ -21,7 +21,7 @@ PKI = paths.ETCD_PKI
 # initial-cluster as of this machine's first start. Kept, because another value would change etcd's
 # manifest and restart etcd.
 INITIAL = "/var/lib/homelab/etcd-initial"
-
+_START = f"kubeadm init phase etcd local --config {CONFIG}"
 
 CERTIFICATES = f"--cacert={PKI}/ca.crt --cert={PKI}/server.crt --key={PKI}/server.key"
 
@@ -121,6 +121,12 @@ def promote_script(address: str, others: Sequence[str], seconds: int) -> str:
 
 
 @operation()
+def start_learner() -> Generator[StringCommand, None, None]:
+    """Write etcd's manifest. :func:`start_and_promote` writes the same, which restarts nothing."""
+    yield StringCommand(step_script(_START))
+
+
+@operation()
 def start_and_promote(
     address: str,
     others: Sequence[str],
@@ -131,6 +137,5 @@ def start_and_promote(
 
     ``on_failure``: the conditions that the post-mortem checks if the step fails.
     """
-    start = f"kubeadm init phase etcd local --config {CONFIG}"
-    script = step_script(start, promote_script(address, others, seconds))
+    script = step_script(_START, promote_script(address, others, seconds))
     yield StringCommand(post_mortem.with_post_mortem(script, on_failure))

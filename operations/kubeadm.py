@@ -38,6 +38,10 @@ OWN_KUBECTL = f"{KUBECTL} --server=https://127.0.0.1:{API_PORT} --tls-server-nam
 SHARED_PKI = (
     "ca.crt ca.key sa.key sa.pub front-proxy-ca.crt front-proxy-ca.key etcd/ca.crt etcd/ca.key"
 )
+# If the running kubelet has created this file, the phase points kubelet.conf to it and restarts
+# kubelet; else it does nothing (cmd/kubeadm/app/cmd/phases/init/kubeletfinalize.go).
+_ROTATES = "[ -e /var/lib/kubelet/pki/kubelet-client-current.pem ]"
+_FINALIZE = f"( kubeadm init phase kubelet-finalize all --config {CONFIG} ) 9>&-"
 
 
 def claim_machine(site: str, phase: str) -> str:
@@ -118,17 +122,14 @@ def start_script(first: bool, endpoint: str, before_api: str = "") -> str:
     """
     etcd = f"kubeadm init phase etcd local --config {CONFIG}"
     servers = f"kubeadm init phase control-plane all --config {CONFIG}"
+    wait = f"for i in $(seq 100); do {_ROTATES} && break; sleep 0.1; done"
     pods, later = ((etcd,), (before_api, servers)) if before_api else ((etcd, servers), ())
     return step_script(
         "mkdir -p /etc/kubernetes/manifests",
         f"kubeadm init phase kubeconfig all --config {CONFIG}",
         *(pods if first else (kubelet_asks(endpoint), f"rm -f {SUPER_ADMIN}")),
         f"( kubeadm init phase kubelet-start --config {CONFIG} ) 9>&-",
-        # kubelet-finalize needs this certificate, which the running kubelet creates
-        "for i in $(seq 100); do "
-        "[ -e /var/lib/kubelet/pki/kubelet-client-current.pem ] && break; sleep 0.1; done",
-        f"( kubeadm init phase kubelet-finalize all --config {CONFIG} ) 9>&-",
-        *(later if first else ()),
+        *((wait, _FINALIZE, *later) if first else ()),  # the others: record_member()
     )
 
 
@@ -188,7 +189,7 @@ def record_member(site: str, address: str) -> Generator[StringCommand, None, Non
             f"again kubeadm init phase upload-config kubeadm --config {RECORDED}",
             f"again kubeadm init phase mark-control-plane --config {CONFIG}",
             kubelet_asks(f"{address}:{API_PORT}"),
-            "systemctl restart kubelet",
+            f"if {_ROTATES}; then {_FINALIZE}; else systemctl restart kubelet; fi",
             keep_copies(),
             claim_machine(site, "member"),
         )

@@ -161,3 +161,14 @@ def test_only_expired_certificates_are_renewed(tmp_path: Path) -> None:
         ("Certificates: control planes renew theirs", ["cp1", "cp2", "cp3"]),
         ("Certificates: a new one for kubelet", ["w2"]),
     ]
+
+
+def test_the_learner_of_a_killed_first_deploy_is_replaced_when_there_is_an_api(tmp_path):
+    found = answers.bare(plans.site("lab"))
+    found["cp2"] = [
+        (part, f"{said}\n@etcd-initial cp1=a,cp2=b" if part == answers.SURVEY else said)
+        for part, said in found["cp2"]
+    ]
+    steps = [step for step, _ in plans.plan("lab", tmp_path, found).changes]
+    recorded = steps.index("First control plane: the cluster's records and addons")
+    assert recorded < steps.index("Control planes: cp2, etcd learner announced")

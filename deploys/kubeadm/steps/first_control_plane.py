@@ -64,6 +64,17 @@ def start_nodes(run: Run, machine: Machine) -> None:
     )
 
 
+def wait_for_etcd(run: Run, machine: Machine) -> None:
+    """The learner's gate would wait for it too, but its post-mortem is of the wrong machine."""
+    gate.pass_gate(
+        name="First control plane: gate of its etcd",
+        gate="first etcd",
+        conditions=[conditions.own_etcd(machine)],
+        seconds=run.site.timings.gate_s,
+        on_failure=conditions.machine_sound(run.site, machine),
+    )
+
+
 def record_cluster(run: Run, machine: Machine) -> None:
     """Wait for the first API server, then record the new cluster and install the addons."""
     seconds, on_failure = run.site.timings.gate_s, conditions.machine_sound(run.site, machine)
