@@ -122,7 +122,7 @@ def promote_script(address: str, others: Sequence[str], seconds: int) -> str:
 
 @operation()
 def start_learner() -> Generator[StringCommand, None, None]:
-    """Write etcd's manifest. :func:`start_and_promote` writes the same, which restarts nothing."""
+    """Start this machine's etcd, which stays a learner."""
     yield StringCommand(step_script(_START))
 
 
@@ -132,10 +132,12 @@ def start_and_promote(
     others: Sequence[str],
     seconds: int,
     on_failure: Sequence[Condition] = (),
+    is_started: bool = False,
 ) -> Generator[StringCommand, None, None]:
     """Start this machine's etcd and make it a voter as soon as it is in sync.
 
-    ``on_failure``: the conditions that the post-mortem checks if the step fails.
+    ``on_failure``: the conditions that the post-mortem checks if the step fails. ``is_started``: by
+    :func:`start_learner`. kubeadm writes in place, and kubelet stops a pod whose file is empty.
     """
-    script = step_script(_START, promote_script(address, others, seconds))
+    script = step_script(":" if is_started else _START, promote_script(address, others, seconds))
     yield StringCommand(post_mortem.with_post_mortem(script, on_failure))

@@ -64,7 +64,7 @@ def create_authority(site: str, restore: str = ":") -> Generator[StringCommand, 
 
     ``restore``: shell that puts existing CAs in place, which kubeadm then uses.
 
-    Wiping an unfinished first control plane is safe: no other machine has joined it, and nobody has
+    Wiping an unfinished first control plane is safe: no other machine has a vote, and nobody has
     received its kubeconfig.
     """
     yield StringCommand(
@@ -190,6 +190,7 @@ def record_member(site: str, address: str) -> Generator[StringCommand, None, Non
             f"again kubeadm init phase mark-control-plane --config {CONFIG}",
             kubelet_asks(f"{address}:{API_PORT}"),
             f"if {_ROTATES}; then {_FINALIZE}; else systemctl restart kubelet; fi",
+            "systemctl is-active kubelet",  # kubeadm only warns if it does not start
             keep_copies(),
             claim_machine(site, "member"),
         )

@@ -48,6 +48,8 @@ def start_first_control_plane(run: Run, machine: Machine) -> None:
 @phase("Control planes")
 def join_control_planes(run: Run, machine: Machine) -> None:
     take_turns("control plane", join.joining_planes(run), join.join_control_plane, run, machine)
+    if not join.begins_empty(run):  # a worker that fails must not leave them without their taint
+        _finish(run, machine)
 
 
 @phase("Workers")
@@ -63,7 +65,12 @@ def join_workers(run: Run, machine: Machine) -> None:
 
 @phase("API servers")
 def finish_control_planes(run: Run, machine: Machine) -> None:
-    """The last API server has started while the workers joined."""
+    """In a new cluster, the last API server starts while the workers join."""
+    if join.begins_empty(run):
+        _finish(run, machine)
+
+
+def _finish(run: Run, machine: Machine) -> None:
     stage.note_stage(name="Stage: control planes are healthy")
     if machine in join.joining_planes(run):
         join.finish_control_plane(run, machine)

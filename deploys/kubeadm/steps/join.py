@@ -22,13 +22,18 @@ def joining_planes(run: Run) -> list[Machine]:
     return [m for m in new if not (run.founding and m == run.anchor)]
 
 
+def begins_empty(run: Run) -> bool:
+    """Whether the run makes a cluster that has no data and no applications."""
+    return run.founding and not run.snapshot
+
+
 def early_learner(run: Run) -> Machine | None:
     """The machine whose etcd starts beside the first API server of a new cluster.
 
     etcd adds no member for 5 s after the last one connected, and a learner that needs a snapshot
     may serve only after 7 s. Both pass while that API server starts.
     """
-    if not run.founding or run.snapshot:  # a restore may first encrypt the Secrets anew
+    if not begins_empty(run):  # a restore may first encrypt the Secrets anew
         return None
     second = next(iter(joining_planes(run)), None)
     # Without an API, kubelet would not stop the etcd of a killed run.
@@ -48,7 +53,8 @@ def join_control_plane(run: Run, machine: Machine) -> None:
     Only the etcd part must happen on one machine at a time. The API server starts while the next
     machine's etcd joins, which etcd refuses in any case until the new member is connected for 5 s.
     """
-    if machine == early_learner(run):
+    is_started = machine == early_learner(run)
+    if is_started:
         _pass_gate(run, machine, "its vote", conditions.node_registered(machine))
     else:
         _pass_gate(run, machine, "etcd", conditions.node_registered(machine))
@@ -59,6 +65,7 @@ def join_control_plane(run: Run, machine: Machine) -> None:
         others=_voters(run, machine),
         seconds=run.site.timings.gate_s,
         on_failure=conditions.machine_sound(run.site, machine),
+        is_started=is_started,
     )
     kubeadm.start_control_plane(name=f"Control planes: {machine.name}, API server starts")
 
