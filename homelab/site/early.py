@@ -43,7 +43,7 @@ def print_faults(error: SiteError) -> None:
     count = len(error.faults)
     print(error, file=sys.stderr)
     if error.faults[0].field:
-        number = "1 fault" if count == 1 else f"{count} faults"
+        number = "1 error" if count == 1 else f"{count} errors"
         print(f"{error.faults[0].file}: {number}; nothing was connected to", file=sys.stderr)
 
 

@@ -54,7 +54,7 @@ def find(restic: Restic, found: list[Copy], volume: Volume, wish: Wish) -> Copy:
     elif copy := choose(found, replace(wish, in_use=True), now, size):
         problem = (
             f"{wish.claim} has no consistent backup, only snapshot {copy.snapshot.short_id}, "
-            "which was made while pods wrote and is restored only by its id"
+            "which was made while pods wrote or lacks a part, and is restored only by its id"
         )
     else:
         when = f" before {wish.before:%Y-%m-%d %H:%M}" if wish.before.year < 9999 else ""

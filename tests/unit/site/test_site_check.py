@@ -163,7 +163,7 @@ def test_errors_are_printed_to_stderr(tmp_path: Path, capsys: pytest.CaptureFixt
     assert main([RACK, str(file)]) == 2
     lines = capsys.readouterr().err.splitlines()
     assert lines[0] == f'{file}: nmae: Site has no such key; did you mean "name"?'
-    assert lines[-1] == f"{file}: 5 faults; nothing was connected to"
+    assert lines[-1] == f"{file}: 5 errors; nothing was connected to"
 
 
 def test_nox_passes_the_exit_code_on(monkeypatch: pytest.MonkeyPatch) -> None:

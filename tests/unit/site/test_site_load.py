@@ -133,7 +133,7 @@ def test_hosts_exits_with_2_and_prints_all_errors(
     assert caught.value.code == 2
     lines = capsys.readouterr().err.splitlines()
     assert len(lines) == 3
-    assert lines[-1] == f"{file}: 2 faults; nothing was connected to"
+    assert lines[-1] == f"{file}: 2 errors; nothing was connected to"
 
 
 def test_refuse_checks_only_site_files(tmp_path: Path, file: Path) -> None:
