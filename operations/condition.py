@@ -12,7 +12,7 @@ class Condition:
     """``probe`` is read-only shell: exit 0 when met, and its last line of output is the value.
 
     ``look`` is a command that shows details to the user. ``nudge`` is shell that a gate runs before
-    each probe while it waits, to start at once what the machine would do later by itself. ``--dry``
+    each round while it waits, to start at once what the machine would do later by itself. ``--dry``
     never runs it.
     """
 

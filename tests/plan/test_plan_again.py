@@ -73,6 +73,7 @@ def test_a_new_worker_and_a_reinstalled_control_plane_join(tmp_path: Path) -> No
     assert changes["Host: base"] == ["cp3", "w2"]
     assert changes["Control planes: cp3, etcd learner announced"] == ["cp3"]
     assert changes["Workers: join"] == ["w2"]
+    assert [*changes].index("Control planes: recorded") < [*changes].index("Workers: join")
     assert "First control plane: certificates" not in changes
     touched = {machine for hosts in changes.values() for machine in hosts}
     assert touched == {"cp1", "cp3", "w2"}
