@@ -30,6 +30,7 @@ from operations.phase import perform
 PHASES = (
     storage.check,
     backup.check,
+    kubeadm.check,
     host.begin,
     backup.begin_restore,
     update.rewrite_files,

@@ -11,6 +11,11 @@ from operations.run import Run
 from operations.turn import check_others
 
 
+@phase("Checks")
+def check(run: Run, machine: Machine) -> None:
+    first_control_plane.refuse_second_cluster(run)
+
+
 @phase("Changed settings")
 def change_one_by_one(run: Run, machine: Machine) -> None:
     turns = rolling.to_roll(run)

@@ -173,3 +173,12 @@ def test_the_learner_of_a_killed_first_deploy_is_replaced_when_there_is_an_api(t
     steps = [step for step, _ in plans.plan("lab", tmp_path, found).changes]
     recorded = steps.index("First control plane: the cluster's records and addons")
     assert recorded < steps.index("Control planes: cp2, etcd learner announced")
+
+
+def test_no_second_cluster_begins_beside_the_workers_of_the_first(tmp_path):
+    site = plans.site("lab")
+    found = {**answers.bare(site), "w2": answers.declared(site)["w2"]}
+    ran = plans.plan("lab", tmp_path, found)
+    assert ran.code == 1
+    assert ran.err.count("w2: still in a cluster") == 1
+    assert f"deploys/reset.py --data cluster={site.name}" in ran.err

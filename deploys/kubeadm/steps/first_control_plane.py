@@ -2,16 +2,31 @@
 
 from __future__ import annotations
 
+from pyinfra.api.exceptions import DeployError
+
 from deploys.backup import operations as restore_operation
 from deploys.backup import restore
 from deploys.certificates.documents.serving import serving
 from deploys.certificates.layers import renewal_layer
 from deploys.kubeadm import layers
 from deploys.kubeadm.steps import join
+from homelab.hints import hint
 from homelab.site import derived
 from homelab.site.model import Machine
 from operations import conditions, gate, kubeadm, layer
 from operations.run import Run
+
+
+def refuse_second_cluster(run: Run) -> None:
+    """DeployError if workers show that there was a cluster. They would not trust a new CA, and a
+    control plane that has not finished joining may have the last copy of its data."""
+    if join.begins_empty(run) and run.members:
+        raise DeployError(
+            f"{', '.join(m.name for m in run.members)}: still in a cluster, but no control plane "
+            "of the inventory is a finished member of it. Nothing was changed.\n"
+            "Declare one that is, or get the cluster back from a backup: docs/restore.md\n"
+            f"Or delete that cluster, and deploy again: {hint('reset', cluster=run.site.name)}"
+        )
 
 
 def write_configuration(run: Run, machine: Machine) -> None:
