@@ -143,6 +143,14 @@ def start_node(
 
 
 @operation()
+def register_now(node: str) -> Generator[StringCommand, None, None]:
+    """Restart a kubelet that has no node yet. If it started before the API, it pauses for up to 7 s
+    between its tries (registerWithAPIServer in pkg/kubelet/kubelet_node_status.go)."""
+    found = f"{NODE_KUBECTL} get --raw /api/v1/nodes/{node} --request-timeout=10s >/dev/null 2>&1"
+    yield StringCommand(step_script(f"{found} || systemctl restart kubelet"))
+
+
+@operation()
 def start_control_plane() -> Generator[StringCommand, None, None]:
     """Start API server, controller manager and scheduler on a machine whose etcd is a voter."""
     yield StringCommand(step_script(f"kubeadm init phase control-plane all --config {CONFIG}"))

@@ -52,6 +52,10 @@ def start_first_control_plane(run: Run, machine: Machine) -> None:
 
 @phase("Control planes")
 def join_control_planes(run: Run, machine: Machine) -> None:
+    if join.begins_empty(run):
+        stage.note_stage(name="Stage: control planes register")
+        if machine in join.joining_planes(run):
+            first_control_plane.register_nodes(machine)
     take_turns("control plane", join.joining_planes(run), join.join_control_plane, run, machine)
     if not join.begins_empty(run):  # a worker that fails must not leave them without their taint
         _finish(run, machine)
@@ -70,8 +74,11 @@ def join_workers(run: Run, machine: Machine) -> None:
 
 @phase("API servers")
 def finish_control_planes(run: Run, machine: Machine) -> None:
-    """In a new cluster, the last API server starts while the workers join."""
+    """In a new cluster the workers come first, while the last etcd member begins to serve."""
     if join.begins_empty(run):
+        stage.note_stage(name="Stage: control planes start")
+        if machine in join.joining_planes(run):
+            join.start_api_servers()
         _finish(run, machine)
 
 

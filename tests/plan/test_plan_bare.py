@@ -64,10 +64,12 @@ def test_the_stages_are_in_order(name: str, plan: Ran) -> None:
         "Stage: the first control plane's etcd",
         "Stage: the first control plane gets a learner",
         "Stage: the first control plane answers",
+        "Stage: control planes register",
         second,
         third,
         "Stage: workers",
         "Stage: workers join",
+        "Stage: control planes start",
         "Stage: control planes are healthy",
         "Stage: pod network",
         "Stage: health",
@@ -86,13 +88,16 @@ def test_each_step_is_in_its_stage(name: str, plan: Ran) -> None:
             steps.append((entry["name"], sorted(entry["hosts_with_change"])))
     workers = sorted(m.name for m in derived.workers(plans.site(name)))
     learns = ["gate before etcd", "etcd learner announced", "etcd's first members"]
-    votes = ["etcd in sync and promoted", "API server starts"]
+    votes = ["etcd in sync and promoted"]
     for stage, machine, parts in (
         ("the first control plane gets a learner", second, [*learns, "etcd learner starts"]),
         (f"control plane {second}", second, ["gate before its vote", *votes]),
         (f"control plane {third}", third, [*learns, *votes]),
     ):
         assert stages[stage] == [(f"Control planes: {machine}, {p}", [machine]) for p in parts]
+    assert stages["control planes start"] == [
+        ("Control planes: API servers start", [second, third])
+    ]
     assert stages["control planes are healthy"] == [
         ("Control planes: gate", sorted([second, third])),
         ("Control planes: recorded", sorted([second, third])),
@@ -191,7 +196,7 @@ def test_every_machine_takes_part_in_every_stage(run: Ran) -> None:
     step on one machine before the others have finished."""
     everybody = {machine.name for machine in plans.site("lab").machines}
     stages = [(step, set(hosts)) for step, hosts in run.steps if step.startswith("Stage: ")]
-    assert len(stages) == 13
+    assert len(stages) == 15
     assert [step for step, hosts in stages if hosts != everybody] == []
 
 

@@ -90,6 +90,11 @@ def wait_for_etcd(run: Run, machine: Machine) -> None:
     )
 
 
+def register_nodes(machine: Machine) -> None:
+    """Before the scheduler places CoreDNS, which otherwise needs a restart to leave one node."""
+    kubeadm.register_now(name="Control planes: nodes register", node=machine.name)
+
+
 def record_cluster(run: Run, machine: Machine) -> None:
     """Wait for the first API server, then record the new cluster and install the addons."""
     seconds, on_failure = run.site.timings.gate_s, conditions.machine_sound(run.site, machine)

@@ -48,7 +48,8 @@ def start_early_learner(run: Run, machine: Machine) -> None:
 
 
 def join_control_plane(run: Run, machine: Machine) -> None:
-    """Add the machine to etcd as a learner, promote it when in sync, then start its API server.
+    """Add the machine to etcd as a learner, promote it when in sync, then start its API server,
+    unless :func:`start_api_servers` does.
 
     Only the etcd part must happen on one machine at a time. The API server starts while the next
     machine's etcd joins, which etcd refuses in any case until the new member is connected for 5 s.
@@ -67,7 +68,13 @@ def join_control_plane(run: Run, machine: Machine) -> None:
         on_failure=conditions.machine_sound(run.site, machine),
         is_started=is_started,
     )
-    kubeadm.start_control_plane(name=f"Control planes: {machine.name}, API server starts")
+    if not begins_empty(run):
+        kubeadm.start_control_plane(name=f"Control planes: {machine.name}, API server starts")
+
+
+def start_api_servers() -> None:
+    """Those of a new cluster, all at once. On few cores, an earlier start starves kube-proxy."""
+    kubeadm.start_control_plane(name="Control planes: API servers start")
 
 
 def _waiting(run: Run, machine: Machine) -> list[str]:
@@ -111,8 +118,8 @@ def finish_control_plane(run: Run, machine: Machine) -> None:
         name="Control planes: gate",
         gate=f"control plane {machine.name}",
         conditions=[
+            conditions.own_api(),  # first: it takes longest, and its probe is the cheapest
             *conditions.etcd_healthy(len(derived.control_planes(run.site))),
-            conditions.own_api(),
             conditions.balanced_api(run.site),
             conditions.node_registered(machine),
         ],

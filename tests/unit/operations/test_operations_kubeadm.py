@@ -18,6 +18,7 @@ from operations.kubeadm import (
     kubelet_asks,
     record_cluster,
     record_member,
+    register_now,
     renew_serving_script,
     share_script,
     start_script,
@@ -221,6 +222,14 @@ def test_a_joined_kubelet_restarts_once_and_with_the_certificate_that_it_renews(
     assert servers(machine)["kubelet"] == OWN
     machine.program("kubeadm", "rm -f /run/asked /var/lib/kubelet/pki/*")  # no rotation
     assert restarts() == ["restart kubelet"]
+
+
+@pytest.mark.parametrize(("code", "done"), [(0, ""), (1, "restart kubelet")])
+def test_only_a_kubelet_without_a_node_is_restarted(machine, code, done):
+    machine.program("kubectl", f"exit {code}")
+    machine.program("systemctl", 'echo "$*"')
+    (command,) = register_now._inner("cp2")
+    assert machine.does(command.get_raw_value()).strip() == done
 
 
 def test_a_bare_machine_can_be_wiped(machine: Machine) -> None:
