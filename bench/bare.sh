@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Build the same cluster as deploys/cluster.py, in plain bash over multiplexed SSH, to compare the
-# deploy's speed with it. It does the same work, but waits for each API server, reads no facts and
-# can't run twice. For new machines only.
+# deploy's speed with it. It does the same work in the same order, but reads no facts and can't run
+# twice. For new machines only.
 #
 #   bare.sh FOLDER       FOLDER is written by `python -m bench.render`: site.env, and for each
 #                        machine NAME.tar (its documents) and NAME.sh (to activate them)

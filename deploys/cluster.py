@@ -57,7 +57,6 @@ PHASES = (
     kubeadm.start_first_control_plane,
     kubeadm.join_control_planes,
     kubeadm.join_workers,
-    kubeadm.finish_control_planes,
     cilium.install,
     health.verify,
     access.save_kubeconfigs,

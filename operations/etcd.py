@@ -21,7 +21,7 @@ PKI = paths.ETCD_PKI
 # initial-cluster as of this machine's first start. Kept, because another value would change etcd's
 # manifest and restart etcd.
 INITIAL = "/var/lib/homelab/etcd-initial"
-_START = f"kubeadm init phase etcd local --config {CONFIG}"
+
 
 CERTIFICATES = f"--cacert={PKI}/ca.crt --cert={PKI}/server.crt --key={PKI}/server.key"
 
@@ -121,23 +121,16 @@ def promote_script(address: str, others: Sequence[str], seconds: int) -> str:
 
 
 @operation()
-def start_learner() -> Generator[StringCommand, None, None]:
-    """Start this machine's etcd, which stays a learner."""
-    yield StringCommand(step_script(_START))
-
-
-@operation()
 def start_and_promote(
     address: str,
     others: Sequence[str],
     seconds: int,
     on_failure: Sequence[Condition] = (),
-    is_started: bool = False,
 ) -> Generator[StringCommand, None, None]:
     """Start this machine's etcd and make it a voter as soon as it is in sync.
 
-    ``on_failure``: the conditions that the post-mortem checks if the step fails. ``is_started``: by
-    :func:`start_learner`. kubeadm writes in place, and kubelet stops a pod whose file is empty.
+    ``on_failure``: the conditions that the post-mortem checks if the step fails.
     """
-    script = step_script(":" if is_started else _START, promote_script(address, others, seconds))
+    start = f"kubeadm init phase etcd local --config {CONFIG}"
+    script = step_script(start, promote_script(address, others, seconds))
     yield StringCommand(post_mortem.with_post_mortem(script, on_failure))

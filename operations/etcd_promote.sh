@@ -21,5 +21,5 @@ while :; do
 		sleep 2
 		mv /run/etcd.yaml $manifest
 	fi
-	sleep 0.5
+	sleep 0.2
 done

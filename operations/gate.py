@@ -58,20 +58,19 @@ def pass_gate(
     seconds: int,
     on_failure: Sequence[Condition] = (),
     undo: str = "",
-    waits: bool = False,
 ) -> Generator[StringCommand, None, None]:
     """Wait until every condition holds on this machine; changes nothing.
 
     ``on_failure``: the conditions that the post-mortem checks if the gate fails. ``undo``: shell
     that then runs too. Such a gate holds the lock of the steps, so that after a kill the next run
-    does not begin between them. ``waits``: it surely has to, so the conditions are not read first.
+    does not begin between them.
 
     .. code:: python
 
         gate.pass_gate(name="Gate: first control plane", gate="...", conditions=[...], seconds=120)
     """
     STEPS.add(host.current_op_hash)
-    if not waits and host.get_fact(Met, conditions=conditions):
+    if host.get_fact(Met, conditions=conditions):
         host.noop(f"gate {gate} is passed")
         return
     script = wait_script(gate, conditions, seconds)

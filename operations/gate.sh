@@ -29,7 +29,7 @@ while :; do
 	# Nudges come first: they take effect while the probes before theirs run.
 	for is_nudging in yes ''; do conditions; done
 	if [ -n "$awaited" ]; then
-		if [ -n "$unmet" ] && [ -z "$is_last" ]; then sleep 0.4; else awaited=''; fi
+		if [ -n "$unmet" ] && [ -z "$is_last" ]; then sleep 0.2; else awaited=''; fi
 		continue
 	fi
 	[ -n "$details" ] || exit 0

@@ -38,10 +38,6 @@ OWN_KUBECTL = f"{KUBECTL} --server=https://127.0.0.1:{API_PORT} --tls-server-nam
 SHARED_PKI = (
     "ca.crt ca.key sa.key sa.pub front-proxy-ca.crt front-proxy-ca.key etcd/ca.crt etcd/ca.key"
 )
-# If the running kubelet has created this file, the phase points kubelet.conf to it and restarts
-# kubelet; else it does nothing (cmd/kubeadm/app/cmd/phases/init/kubeletfinalize.go).
-_ROTATES = "[ -e /var/lib/kubelet/pki/kubelet-client-current.pem ]"
-_FINALIZE = f"( kubeadm init phase kubelet-finalize all --config {CONFIG} ) 9>&-"
 
 
 def claim_machine(site: str, phase: str) -> str:
@@ -64,7 +60,7 @@ def create_authority(site: str, restore: str = ":") -> Generator[StringCommand, 
 
     ``restore``: shell that puts existing CAs in place, which kubeadm then uses.
 
-    Wiping an unfinished first control plane is safe: no other machine has a vote, and nobody has
+    Wiping an unfinished first control plane is safe: no other machine has joined it, and nobody has
     received its kubeconfig.
     """
     yield StringCommand(
@@ -122,14 +118,17 @@ def start_script(first: bool, endpoint: str, before_api: str = "") -> str:
     """
     etcd = f"kubeadm init phase etcd local --config {CONFIG}"
     servers = f"kubeadm init phase control-plane all --config {CONFIG}"
-    wait = f"for i in $(seq 100); do {_ROTATES} && break; sleep 0.1; done"
     pods, later = ((etcd,), (before_api, servers)) if before_api else ((etcd, servers), ())
     return step_script(
         "mkdir -p /etc/kubernetes/manifests",
         f"kubeadm init phase kubeconfig all --config {CONFIG}",
         *(pods if first else (kubelet_asks(endpoint), f"rm -f {SUPER_ADMIN}")),
         f"( kubeadm init phase kubelet-start --config {CONFIG} ) 9>&-",
-        *((wait, _FINALIZE, *later) if first else ()),  # the others: record_member()
+        # kubelet-finalize needs this certificate, which the running kubelet creates
+        "for i in $(seq 100); do "
+        "[ -e /var/lib/kubelet/pki/kubelet-client-current.pem ] && break; sleep 0.1; done",
+        f"( kubeadm init phase kubelet-finalize all --config {CONFIG} ) 9>&-",
+        *(later if first else ()),
     )
 
 
@@ -140,14 +139,6 @@ def start_node(
     """See :func:`start_script`. ``on_failure``: conditions that the post-mortem then checks."""
     script = start_script(first, endpoint, before_api)
     yield StringCommand(post_mortem.with_post_mortem(script, on_failure))
-
-
-@operation()
-def register_now(node: str) -> Generator[StringCommand, None, None]:
-    """Restart a kubelet that has no node yet. If it started before the API, it pauses for up to 7 s
-    between its tries (registerWithAPIServer in pkg/kubelet/kubelet_node_status.go)."""
-    found = f"{NODE_KUBECTL} get --raw /api/v1/nodes/{node} --request-timeout=10s >/dev/null 2>&1"
-    yield StringCommand(step_script(f"{found} || systemctl restart kubelet"))
 
 
 @operation()
@@ -197,8 +188,7 @@ def record_member(site: str, address: str) -> Generator[StringCommand, None, Non
             f"again kubeadm init phase upload-config kubeadm --config {RECORDED}",
             f"again kubeadm init phase mark-control-plane --config {CONFIG}",
             kubelet_asks(f"{address}:{API_PORT}"),
-            f"if {_ROTATES}; then {_FINALIZE}; else systemctl restart kubelet; fi",
-            "systemctl is-active kubelet",  # kubeadm only warns if it does not start
+            "systemctl restart kubelet",
             keep_copies(),
             claim_machine(site, "member"),
         )

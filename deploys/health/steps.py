@@ -65,7 +65,6 @@ def verify_cluster(run: Run) -> None:
             conditions.system_pods(),
         ],
         seconds=seconds,
-        waits=run.founding,  # for the serving certificates, which its nudge approves
     )
     health.prove_traffic(
         name="Health: pods of every node reach each other and a new Service",

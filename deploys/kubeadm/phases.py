@@ -35,13 +35,6 @@ def start_first_control_plane(run: Run, machine: Machine) -> None:
     if machine in join.joining_planes(run):
         first_control_plane.share_authorities(run)
         first_control_plane.start_nodes(run, machine)
-    if learner := join.early_learner(run):
-        stage.note_stage(name="Stage: the first control plane's etcd")
-        if machine == run.anchor:
-            first_control_plane.wait_for_etcd(run, machine)
-        stage.note_stage(name="Stage: the first control plane gets a learner")
-        if machine == learner:
-            join.start_early_learner(run, machine)
     # The first API server has had the time of these steps to start.
     stage.note_stage(name="Stage: the first control plane answers")
     if run.founding and machine == run.anchor:
@@ -52,13 +45,10 @@ def start_first_control_plane(run: Run, machine: Machine) -> None:
 
 @phase("Control planes")
 def join_control_planes(run: Run, machine: Machine) -> None:
-    if join.begins_empty(run):
-        stage.note_stage(name="Stage: control planes register")
-        if machine in join.joining_planes(run):
-            first_control_plane.register_nodes(machine)
     take_turns("control plane", join.joining_planes(run), join.join_control_plane, run, machine)
-    if not join.begins_empty(run):  # a worker that fails must not leave them without their taint
-        _finish(run, machine)
+    stage.note_stage(name="Stage: control planes are healthy")
+    if machine in join.joining_planes(run):
+        join.finish_control_plane(run, machine)
 
 
 @phase("Workers")
@@ -70,19 +60,3 @@ def join_workers(run: Run, machine: Machine) -> None:
     stage.note_stage(name="Stage: workers join")
     if machine in join.new_workers(run):
         join.join_worker(run, machine)
-
-
-@phase("API servers")
-def finish_control_planes(run: Run, machine: Machine) -> None:
-    """In a new cluster the workers come first, while the last etcd member begins to serve."""
-    if join.begins_empty(run):
-        stage.note_stage(name="Stage: control planes start")
-        if machine in join.joining_planes(run):
-            join.start_api_servers()
-        _finish(run, machine)
-
-
-def _finish(run: Run, machine: Machine) -> None:
-    stage.note_stage(name="Stage: control planes are healthy")
-    if machine in join.joining_planes(run):
-        join.finish_control_plane(run, machine)

@@ -73,7 +73,6 @@ def test_a_new_worker_and_a_reinstalled_control_plane_join(tmp_path: Path) -> No
     assert changes["Host: base"] == ["cp3", "w2"]
     assert changes["Control planes: cp3, etcd learner announced"] == ["cp3"]
     assert changes["Workers: join"] == ["w2"]
-    assert [*changes].index("Control planes: recorded") < [*changes].index("Workers: join")
     assert "First control plane: certificates" not in changes
     touched = {machine for hosts in changes.values() for machine in hosts}
     assert touched == {"cp1", "cp3", "w2"}
@@ -162,17 +161,6 @@ def test_only_expired_certificates_are_renewed(tmp_path: Path) -> None:
         ("Certificates: control planes renew theirs", ["cp1", "cp2", "cp3"]),
         ("Certificates: a new one for kubelet", ["w2"]),
     ]
-
-
-def test_the_learner_of_a_killed_first_deploy_is_replaced_when_there_is_an_api(tmp_path):
-    found = answers.bare(plans.site("lab"))
-    found["cp2"] = [
-        (part, f"{said}\n@etcd-initial cp1=a,cp2=b" if part == answers.SURVEY else said)
-        for part, said in found["cp2"]
-    ]
-    steps = [step for step, _ in plans.plan("lab", tmp_path, found).changes]
-    recorded = steps.index("First control plane: the cluster's records and addons")
-    assert recorded < steps.index("Control planes: cp2, etcd learner announced")
 
 
 def test_no_second_cluster_begins_beside_the_workers_of_the_first(tmp_path):

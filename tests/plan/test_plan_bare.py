@@ -61,24 +61,20 @@ def test_the_stages_are_in_order(name: str, plan: Ran) -> None:
         *(f"Stage: network of {machine}" for machine in ours),
         "Stage: the first control plane",
         "Stage: certificate authorities",
-        "Stage: the first control plane's etcd",
-        "Stage: the first control plane gets a learner",
         "Stage: the first control plane answers",
-        "Stage: control planes register",
         second,
         third,
+        "Stage: control planes are healthy",
         "Stage: workers",
         "Stage: workers join",
-        "Stage: control planes start",
-        "Stage: control planes are healthy",
         "Stage: pod network",
         "Stage: health",
     ]
 
 
 def test_each_step_is_in_its_stage(name: str, plan: Ran) -> None:
-    """cp2 gets its vote after the cluster is recorded, and before cp3 is added; the health checks
-    come last."""
+    """cp2 is a voter before cp3 is added; workers join after both control planes are ready; the
+    health checks come last."""
     first, second, third = (m.name for m in derived.control_planes(plans.site(name)))
     stages: dict[str, list[tuple[str, list[str]]]] = {}
     for entry in plan.plan:
@@ -87,17 +83,14 @@ def test_each_step_is_in_its_stage(name: str, plan: Ran) -> None:
         elif entry["hosts_with_change"]:
             steps.append((entry["name"], sorted(entry["hosts_with_change"])))
     workers = sorted(m.name for m in derived.workers(plans.site(name)))
-    learns = ["gate before etcd", "etcd learner announced", "etcd's first members"]
-    votes = ["etcd in sync and promoted"]
-    for stage, machine, parts in (
-        ("the first control plane gets a learner", second, [*learns, "etcd learner starts"]),
-        (f"control plane {second}", second, ["gate before its vote", *votes]),
-        (f"control plane {third}", third, [*learns, *votes]),
-    ):
-        assert stages[stage] == [(f"Control planes: {machine}, {p}", [machine]) for p in parts]
-    assert stages["control planes start"] == [
-        ("Control planes: API servers start", [second, third])
-    ]
+    for machine in (second, third):
+        planned = stages[f"control plane {machine}"]
+        assert {hosts[0] for _, hosts in planned} == {machine}
+        steps_of = [name.partition(", ")[2] for name, _ in planned]
+        parts = ("learner announced", "in sync and promoted", "API server")
+        places = [max(at for at, step in enumerate(steps_of) if part in step) for part in parts]
+        assert places == sorted(places), steps_of
+        assert places[-1] == len(steps_of) - 1
     assert stages["control planes are healthy"] == [
         ("Control planes: gate", sorted([second, third])),
         ("Control planes: recorded", sorted([second, third])),
@@ -196,7 +189,7 @@ def test_every_machine_takes_part_in_every_stage(run: Ran) -> None:
     step on one machine before the others have finished."""
     everybody = {machine.name for machine in plans.site("lab").machines}
     stages = [(step, set(hosts)) for step, hosts in run.steps if step.startswith("Stage: ")]
-    assert len(stages) == 15
+    assert len(stages) == 11
     assert [step for step, hosts in stages if hosts != everybody] == []
 
 

@@ -20,7 +20,7 @@ from operations.run import Run
 def refuse_second_cluster(run: Run) -> None:
     """DeployError if workers show that there was a cluster. They would not trust a new CA, and a
     control plane that has not finished joining may have the last copy of its data."""
-    if join.begins_empty(run) and run.members:
+    if run.founding and not run.snapshot and run.members:
         raise DeployError(
             f"{', '.join(m.name for m in run.members)}: still in a cluster, but no control plane "
             "of the inventory is a finished member of it. Nothing was changed.\n"
@@ -77,22 +77,6 @@ def start_nodes(run: Run, machine: Machine) -> None:
         before_api=restore.distrust_script() if run.authorities else "",
         on_failure=conditions.machine_sound(run.site, machine),
     )
-
-
-def wait_for_etcd(run: Run, machine: Machine) -> None:
-    """The learner's gate would wait for it too, but its post-mortem is of the wrong machine."""
-    gate.pass_gate(
-        name="First control plane: gate of its etcd",
-        gate="first etcd",
-        conditions=[conditions.own_etcd(machine)],
-        seconds=run.site.timings.gate_s,
-        on_failure=conditions.machine_sound(run.site, machine),
-    )
-
-
-def register_nodes(machine: Machine) -> None:
-    """Before the scheduler places CoreDNS, which otherwise needs a restart to leave one node."""
-    kubeadm.register_now(name="Control planes: nodes register", node=machine.name)
 
 
 def record_cluster(run: Run, machine: Machine) -> None:

@@ -12,7 +12,6 @@ from homelab.site import derived
 from homelab.site.model import Machine
 from operations import conditions, etcd, gate, kubeadm, objects, quiet
 from operations import layer as layer_operation
-from operations.condition import Condition
 from operations.run import Run
 
 
@@ -22,94 +21,42 @@ def joining_planes(run: Run) -> list[Machine]:
     return [m for m in new if not (run.founding and m == run.anchor)]
 
 
-def begins_empty(run: Run) -> bool:
-    """Whether the run makes a cluster that has no data and no applications."""
-    return run.founding and not run.snapshot
-
-
-def early_learner(run: Run) -> Machine | None:
-    """The machine whose etcd starts beside the first API server of a new cluster.
-
-    etcd adds no member for 5 s after the last one connected, and a learner that needs a snapshot
-    may serve only after 7 s. Both pass while that API server starts.
-    """
-    if not begins_empty(run):  # a restore may first encrypt the Secrets anew
-        return None
-    second = next(iter(joining_planes(run)), None)
-    # Without an API, kubelet would not stop the etcd of a killed run.
-    return second if second and not run.surveys[second.name].etcd_initial else None
-
-
-def start_early_learner(run: Run, machine: Machine) -> None:
-    """It gets its vote in its turn: until then the next run may wipe the first control plane."""
-    _pass_gate(run, machine, "etcd")
-    _announce(run, machine)
-    etcd.start_learner(name=f"Control planes: {machine.name}, etcd learner starts")
-
-
 def join_control_plane(run: Run, machine: Machine) -> None:
-    """Add the machine to etcd as a learner, promote it when in sync, then start its API server,
-    unless :func:`start_api_servers` does.
+    """Add the machine to etcd as a learner, promote it when in sync, then start its API server.
 
     Only the etcd part must happen on one machine at a time. The API server starts while the next
     machine's etcd joins, which etcd refuses in any case until the new member is connected for 5 s.
     """
-    is_started = machine == early_learner(run)
-    if is_started:
-        _pass_gate(run, machine, "its vote", conditions.node_registered(machine))
-    else:
-        _pass_gate(run, machine, "etcd", conditions.node_registered(machine))
-        _announce(run, machine)
-    etcd.start_and_promote(
-        name=f"Control planes: {machine.name}, etcd in sync and promoted",
-        address=machine.address,
-        others=_voters(run, machine),
-        seconds=run.site.timings.gate_s,
-        on_failure=conditions.machine_sound(run.site, machine),
-        is_started=is_started,
-    )
-    if not begins_empty(run):
-        kubeadm.start_control_plane(name=f"Control planes: {machine.name}, API server starts")
-
-
-def start_api_servers() -> None:
-    """Those of a new cluster, all at once. On few cores, an earlier start starves kube-proxy."""
-    kubeadm.start_control_plane(name="Control planes: API servers start")
-
-
-def _waiting(run: Run, machine: Machine) -> list[str]:
-    """The addresses of this machine, and of those that join after it."""
-    joining = joining_planes(run)
-    return [m.address for m in joining[joining.index(machine) :]]
-
-
-def _voters(run: Run, machine: Machine) -> list[str]:
-    waiting = _waiting(run, machine)
-    return [m.address for m in derived.control_planes(run.site) if m.address not in waiting]
-
-
-def _pass_gate(run: Run, machine: Machine, before: str, *more: Condition) -> None:
+    waiting = joining_planes(run)[joining_planes(run).index(machine) :]
+    members = [m for m in derived.control_planes(run.site) if m not in waiting]
+    others = [member.address for member in members]
+    on_failure = conditions.machine_sound(run.site, machine)
     gate.pass_gate(
-        name=f"Control planes: {machine.name}, gate before {before}",
-        gate=f"{machine.name} before {before}",
+        name=f"Control planes: {machine.name}, gate before etcd",
+        gate=f"{machine.name} before etcd",
         conditions=[
             conditions.kubelet_healthy(),
-            *more,
-            conditions.others_sound(_voters(run, machine), _waiting(run, machine)),
+            conditions.node_registered(machine),
+            conditions.others_sound(others, [m.address for m in waiting]),
         ],
         seconds=run.site.timings.gate_s,
-        on_failure=conditions.machine_sound(run.site, machine),
+        on_failure=on_failure,
     )
-
-
-def _announce(run: Run, machine: Machine) -> None:
     etcd.announce_learner(
         name=f"Control planes: {machine.name}, etcd learner announced",
         machine=machine.name,
         address=machine.address,
-        others=_voters(run, machine),
+        others=others,
     )
     write_etcd_arguments(run, machine)
+    etcd.start_and_promote(
+        name=f"Control planes: {machine.name}, etcd in sync and promoted",
+        address=machine.address,
+        others=others,
+        seconds=run.site.timings.gate_s,
+        on_failure=on_failure,
+    )
+    kubeadm.start_control_plane(name=f"Control planes: {machine.name}, API server starts")
 
 
 def finish_control_plane(run: Run, machine: Machine) -> None:
@@ -118,8 +65,8 @@ def finish_control_plane(run: Run, machine: Machine) -> None:
         name="Control planes: gate",
         gate=f"control plane {machine.name}",
         conditions=[
-            conditions.own_api(),  # first: it takes longest, and its probe is the cheapest
             *conditions.etcd_healthy(len(derived.control_planes(run.site))),
+            conditions.own_api(),
             conditions.balanced_api(run.site),
             conditions.node_registered(machine),
         ],

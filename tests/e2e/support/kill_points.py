@@ -114,8 +114,6 @@ KILL_POINTS = [
     KillPoint("authorities-on-their-way-and-machine-dead",
               starting("Control planes: certificates of the shared CAs"), power="cp2"),
     KillPoint("mid-init", wrote("cp1", f"{MANIFESTS}/etcd.yaml")),
-    KillPoint("learner-of-a-cluster-without-records", wrote("cp2", "/var/lib/etcd/member/wal"),
-              power="cp2"),
     KillPoint("records-and-addons",
               starting("First control plane: the cluster's records and addons")),
     KillPoint("member-announced", learner("cp2"), long=False),

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 
 import pytest
 import yaml
@@ -17,8 +16,6 @@ from operations.kubeadm import (
     claim_machine,
     kubelet_asks,
     record_cluster,
-    record_member,
-    register_now,
     renew_serving_script,
     share_script,
     start_script,
@@ -204,32 +201,6 @@ def test_a_joining_kubelet_uses_the_vip_until_its_own_api_server_runs(
     assert "etcd local" not in with_fake_kubeadm.read("/run/asked")
     with_fake_kubeadm.does(kubelet_asks("10.0.0.11:6443"))
     assert servers(with_fake_kubeadm)["kubelet"] == OWN
-
-
-def test_a_joined_kubelet_restarts_once_and_with_the_certificate_that_it_renews(with_fake_kubeadm):
-    machine = with_fake_kubeadm
-    machine.program("systemctl", 'echo "$*" >> /run/asked')
-    machine.does(start_script(False, "api.home:8443"))
-    for file in ("/etc/kubernetes/manifests/etcd.yaml", "/var/lib/kubelet/config.yaml"):
-        machine.write(file)
-    (record,) = record_member._inner("lab", "10.0.0.11")
-
-    def restarts():
-        machine.does(record.get_raw_value())
-        return re.findall("kubelet-finalize|restart kubelet", machine.read("/run/asked"))
-
-    assert restarts() == ["kubelet-finalize"]
-    assert servers(machine)["kubelet"] == OWN
-    machine.program("kubeadm", "rm -f /run/asked /var/lib/kubelet/pki/*")  # no rotation
-    assert restarts() == ["restart kubelet"]
-
-
-@pytest.mark.parametrize(("code", "done"), [(0, ""), (1, "restart kubelet")])
-def test_only_a_kubelet_without_a_node_is_restarted(machine, code, done):
-    machine.program("kubectl", f"exit {code}")
-    machine.program("systemctl", 'echo "$*"')
-    (command,) = register_now._inner("cp2")
-    assert machine.does(command.get_raw_value()).strip() == done
 
 
 def test_a_bare_machine_can_be_wiped(machine: Machine) -> None:
