@@ -185,6 +185,6 @@ def _wait_for_boots(machines: Sequence[Machine], minutes: float) -> None:
     if late:
         raise MetalError(
             f"{few(machine.name for machine in late)}: installed, but no login after {minutes:g} "
-            "minutes. Take the USB stick out, or let the firmware boot this disk first. "
-            f"Then: {hint('metal install')}"
+            "minutes. Take the USB stick out, or let the firmware boot this disk first, by UEFI "
+            f"if it can. Then: {hint('metal install')}"
         )

@@ -27,12 +27,13 @@ class Stage(IntEnum):
     LIVE = 6
 
 
+OR_CARD = "Or iPXE can't drive this card: try another port, or a USB stick"
 # Its words, the seconds after which the next stage is late, and the likely cause then.
 STAGES = {
     Stage.ASKED: ("asks for a network boot", 30, "its port is in an LACP group, the router has no "
                   "address for it, or this computer's firewall drops UDP 69 and 4011"),
-    Stage.LOADER: ("has loaded iPXE", 45, "Secure Boot refuses iPXE: switch it off"),
-    Stage.IPXE: ("runs iPXE", 45, f"this computer's firewall drops TCP {PORT}"),
+    Stage.LOADER: ("has loaded iPXE", 45, f"Secure Boot refuses iPXE: switch it off. {OR_CARD}"),
+    Stage.IPXE: ("runs iPXE", 45, f"this computer's firewall drops TCP {PORT}. {OR_CARD}"),
     Stage.KERNEL: ("starts Linux", 180, "Linux gets no address: its port is in an LACP group, or "
                    "waits for spanning tree"),
     Stage.ROOT: ("starts the live system", 240, "it has less than 2 GB of memory, or this "

@@ -19,6 +19,7 @@ NET = Path("/sys/class/net")
 EDAC = Path("/sys/devices/system/edac/mc")
 # Where the kexec of a deployed machine has put its network's files.
 CARRIED = Path("/run/systemd/network")
+LINK_S = 15  # a copper port negotiates for some seconds after networkd has switched it on
 
 
 @dataclass(frozen=True)
@@ -49,11 +50,12 @@ class Hardware:
 
 def main(arguments: list[str]) -> None:
     run("udevadm", "settle")
+    links = settled_links()
     found = [disks.with_contents(disk) for disk in disks.list_all()]
     memory = re.findall(r"MemTotal: *(\d+)", text(Path("/proc/meminfo")))
     dns = re.findall(r"^DNS=(.*)", text(Path("/run/systemd/netif/state")), re.MULTILINE)
     hardware = Hardware(
-        links=read_links(),
+        links=links,
         disks=tuple(found),
         memory=int(memory[0]) * 1024,
         ecc=any(EDAC.glob("mc[0-9]*")),
@@ -63,6 +65,17 @@ def main(arguments: list[str]) -> None:
         address_taken=any(map(_is_taken, arguments)),
     )
     print(json.dumps(asdict(hardware)))
+
+
+def settled_links() -> tuple[Link, ...]:
+    """Right after the boot, a port without a link may still have a cable."""
+    since = run("systemctl", "show", "-P", "ActiveEnterTimestampMonotonic", "systemd-networkd")
+    end = (int(since) / 1e6 or time.monotonic()) + LINK_S  # 0: it has yet to start
+    while True:
+        links = read_links()
+        if all(link.speed_mbps for link in links) or time.monotonic() >= end:
+            return links
+        time.sleep(1)
 
 
 def read_links() -> tuple[Link, ...]:
