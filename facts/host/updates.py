@@ -13,15 +13,18 @@ from facts.record import Reading, mark_unread, parse_output
 from homelab import shell
 
 SECONDS = 240  # apt may have to fetch 10 MB
+UNFINISHED = "/var/lib/homelab/patch-unfinished"
 
 
 @dataclass(frozen=True)
 class Updates(Reading):
     """``packages``: what apt would install, with the new versions. ``replaced``: systemd's units
-    that run programs or libraries which an update has replaced."""
+    that run programs or libraries which an update has replaced. ``unfinished``: a run has begun
+    this machine's turn, and has not ended it."""
 
     packages: Mapping[str, str] | None = None
     replaced: tuple[str, ...] | None = None
+    unfinished: bool = False
 
 
 def parse(output: list[str]) -> Updates:
@@ -35,7 +38,8 @@ def parse(output: list[str]) -> Updates:
         packages = dict(map(_package, replies["packages"].output.splitlines()))
     if "replaced" not in unread:
         replaced = tuple(replies["replaced"].output.splitlines())
-    return Updates(packages, replaced, unread=unread)
+    unfinished = "unfinished" in replies and bool(replies["unfinished"].output)
+    return Updates(packages, replaced, unfinished, unread=unread)
 
 
 def _package(line: str) -> tuple[str, str]:
@@ -58,6 +62,7 @@ class PendingUpdates(FactBase[Updates]):
             {
                 "packages": shell.script("facts/host/updates.sh"),
                 "replaced": shell.script("facts/host/replaced.sh"),
+                "unfinished": f"[ ! -e {UNFINISHED} ] || echo yes",
             },
             seconds=SECONDS,
         )

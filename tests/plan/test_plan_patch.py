@@ -34,6 +34,7 @@ def patch(
     fails: str = "",
     flags: Sequence[str] = plans.DRY,
     command: str = "",
+    unfinished: str = "",
 ) -> Ran:
     """The plan of deploys/patch.py for a finished lab.
 
@@ -46,6 +47,7 @@ def patch(
     for machine, answer in found.items():
         said = (
             f"@@ask packages\n{offered.get(machine, '')}\n@@answer {code} E: no route to host\n"
+            f"@@ask unfinished\n{'yes' * (machine == unfinished)}\n@@answer 0 \n"
             f"@@ask replaced\n{replaced.get(machine, '')}\n@@answer 0 "
         )
         answer.insert(0, (AptState().command(), apt.get(machine, APT)))
@@ -77,7 +79,7 @@ def test_workers_first_and_one_machine_at_a_time(tmp_path: Path) -> None:
     assert ran.changes == [
         (f"Patch: {step.replace('X', machine)}", [machine])
         for machine, steps in (("w1", of_worker), ("cp2", of_plane))
-        for step in steps
+        for step in ("X, its turn begins", *steps, "X, its turn ends")
     ]
     names = [entry["name"] for entry in ran.plan]
     assert names.index("Patch: w1, gate") < names.index("Stage: updates of cp2")
@@ -99,6 +101,15 @@ def test_a_killed_run_goes_on_with_the_restarts(
     assert ran.code == 0, ran.err
     assert {host for _, hosts in ran.changes for host in hosts} == {"w2"}
     assert said in ran.err
+
+
+def test_an_unfinished_turn_passes_its_gate_before_the_next_machine(tmp_path):
+    ran = patch(tmp_path, {"w1": OPENSSL}, unfinished="cp2")
+    assert ran.code == 0, ran.err
+    assert "cp2: to finish: its turn of an earlier run" in ran.err
+    assert ("Patch: cp2 may hold the VIP again", ["cp2"]) in ran.changes
+    names = [entry["name"] for entry in ran.plan]
+    assert names.index("Patch: cp2, gate") < names.index("Stage: updates of w1")
 
 
 def test_programs_of_the_toolkit_are_not_updated(tmp_path: Path) -> None:
@@ -169,8 +180,8 @@ def test_backups_pause_for_the_whole_turn(tmp_path, monkeypatch):
     monkeypatch.setitem(plans.FILES, "lab", site)
     ran = patch(tmp_path, {"w1": OPENSSL})
     assert ran.code == 0, ran.err
-    assert ran.changes[0] == ("Patch: w1, backups end and pause", ["w1"])
-    assert ran.changes[-1] == ("Patch: w1, backups go on", ["w1"])
+    assert ran.changes[1] == ("Patch: w1, backups end and pause", ["w1"])
+    assert ran.changes[-2] == ("Patch: w1, backups go on", ["w1"])
 
 
 def test_an_old_kubeconfig_is_replaced_also_without_updates(tmp_path):

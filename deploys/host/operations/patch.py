@@ -7,6 +7,7 @@ from collections.abc import Generator
 from pyinfra.api import StringCommand, operation
 
 from facts.host.apt import REQUIRED
+from facts.host.updates import UNFINISHED
 from homelab import shell
 from operations.step import AGAIN, step_script
 
@@ -34,3 +35,14 @@ def install_updates() -> Generator[StringCommand, None, None]:
         patch.install_updates(name="Patch: updates", _timeout=patch.LIMIT_S)
     """
     yield StringCommand(updates_script())
+
+
+@operation()
+def begin_turn() -> Generator[StringCommand, None, None]:
+    """Until :func:`end_turn`, each run repeats this machine's turn, also with no update left."""
+    yield StringCommand(step_script(f"install -D -m 644 /dev/null {UNFINISHED}"))
+
+
+@operation()
+def end_turn() -> Generator[StringCommand, None, None]:
+    yield StringCommand(step_script(f"rm -f {UNFINISHED}"))

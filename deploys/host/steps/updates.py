@@ -25,6 +25,7 @@ _due: list[list[Machine]] = []
 
 def to_patch(run: Run) -> list[Machine]:
     """The machines with something to do, control planes last: a bad update meets a worker first.
+    An unfinished turn comes before all others, because that machine may not work.
 
     The first call asks all machines. DeployError if one of them can't tell, or should not be
     updated.
@@ -48,7 +49,7 @@ def _ask_machines(run: Run) -> list[Machine]:
     planes = derived.control_planes(run.site)
     return sorted(
         (machine for machine in run.site.machines if machine.name in due),
-        key=lambda machine: machine in planes,
+        key=lambda machine: (not found[machine.name][0].unfinished, machine in planes),
     )
 
 
@@ -69,6 +70,7 @@ def describe(updates: Updates, apt: Apt) -> str:
         "to repair": [*(apt.broken or ())],
         "to restart": [*(updates.replaced or ())],
         "reboot": apt.reboot_reasons,
+        "to finish": ["its turn of an earlier run"] * updates.unfinished,
     }
     return "; ".join(f"{what}: {', '.join(items)}" for what, items in parts.items() if items)
 
@@ -77,6 +79,7 @@ def patch_machine(run: Run, machine: Machine) -> None:
     """Install the updates of one machine. Its pods move away, because it may reboot."""
     more = conditions.balancer_works(run.site) if is_balancer(run, machine) else ()
     backups = [job.name for job in timers.jobs(run.site, machine)]
+    patch.begin_turn(name=f"Patch: {machine.name}, its turn begins")
     if backups:
         jobs.pause(name=f"Patch: {machine.name}, backups end and pause", jobs=backups)
     with turn(run, machine, "Patch", more, evict=True):
@@ -87,6 +90,7 @@ def patch_machine(run: Run, machine: Machine) -> None:
         power.reboot_if_due(name=f"Patch: {machine.name}, reboot if an update needs it")
     if backups:
         jobs.resume(name=f"Patch: {machine.name}, backups go on", jobs=backups)
+    patch.end_turn(name=f"Patch: {machine.name}, its turn ends")
 
 
 def refresh_kubeconfig(run: Run) -> None:
