@@ -13,6 +13,7 @@ RESTIC = "/usr/local/lib/homelab/restic"  # restic with the site's repository, p
 KERNEL_MODULES = ("overlay", "br_netfilter", "nf_conntrack")
 HAPROXY_SOCKET = "/run/haproxy/admin.sock"
 OWN_BACKEND = "self-alive"  # the backend that checks this machine's API server
+COME_BACK = "homelab-keepalived-back"  # the timer of a balancer that has handed over its clients
 CILIUM_CONFIG = "cilium-config"
 ROOT_APPLICATION = "platform"
 ARGO_CD_NAMESPACE = "argocd"

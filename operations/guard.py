@@ -11,11 +11,11 @@ from shlex import quote
 
 from pyinfra.api import StringCommand, operation
 
-from homelab.paths import HAPROXY_SOCKET, OWN_BACKEND
+from homelab.paths import COME_BACK, HAPROXY_SOCKET, OWN_BACKEND
 from operations.etcd import all_sound, etcdctl, is_leader, next_leader
 from operations.step import step_script
 
-TIMER = "homelab-keepalived-back"
+TIMER = COME_BACK
 DISARM = f"systemctl stop {TIMER}.timer 2>/dev/null || :"
 IS_BALANCER = "systemctl is-enabled -q keepalived 2>/dev/null"
 # HAProxy tells the other balancers whether they may use this machine's API server. Without an API

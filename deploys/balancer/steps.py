@@ -8,17 +8,18 @@ from deploys.balancer.documents.balancer import haproxy
 from deploys.balancer.documents.vip import keepalived
 from homelab.documents.document import Layer
 from homelab.site.model import Machine
-from operations import conditions, gate, layer
+from operations import conditions, gate, guard, layer
 from operations.run import Run
 
 
 def apply_balancer(run: Run, machine: Machine) -> None:
     """Apply HAProxy and keepalived. Both accept connections while they reload: no guard needed."""
-    if not _differs(run, machine):
-        return
-    for name, one in host.loop(_layers(run, machine).items()):
-        if not run.rewrites(machine, one):
-            layer.apply_layer(name=name, layer=one, known=run.never_applied(machine, one))
+    if _differs(run, machine):
+        for name, one in host.loop(_layers(run, machine).items()):
+            if not run.rewrites(machine, one):
+                layer.apply_layer(name=name, layer=one, known=run.never_applied(machine, one))
+    if run.surveys[machine.name].stands_aside:  # a killed run may have left no change for a turn
+        guard.come_back(name="Balancers: end the handover of an earlier run")
 
 
 def verify_balancer(run: Run, machine: Machine) -> None:

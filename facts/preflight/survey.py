@@ -17,7 +17,7 @@ from facts.preflight.listeners import Listener, listener
 from homelab import formats, shell, versions
 from homelab.documents.kept import WAY_BACK
 from homelab.documents.traits import Traits
-from homelab.paths import BRIDGE_CONFLIST, NETWORKD_DROP_IN
+from homelab.paths import BRIDGE_CONFLIST, COME_BACK, NETWORKD_DROP_IN
 from homelab.site import derived
 from homelab.site.model import Machine
 
@@ -47,6 +47,7 @@ SCRIPT = _FUNCTIONS + shell.script(
     restoring=RESTORING,
     way_back=WAY_BACK,
     conflist=BRIDGE_CONFLIST,
+    come_back=COME_BACK,
 )
 
 
@@ -147,6 +148,7 @@ class Survey:
     swaps_at_boot: list[str] = field(default_factory=list)  # units and files
     at_boot: list[str] = field(default_factory=list)  # "FILE:LINE:TEXT" of sysctl.d and modprobe.d
     kernel_lacks: list[str] = field(default_factory=list)  # of OPTIONS
+    stands_aside: bool = False  # it has handed over the VIP and its API server's clients
 
     @property
     def ahead(self) -> tuple[float, float] | None:
@@ -286,7 +288,7 @@ def _set_field(survey: Survey, tag: str, rest: str) -> None:
             survey.packages[words[0]] = words[1]
         case "@disk":
             survey.disk_p99_ms = float(rest) if rest else None
-        case "@balances" | "@kube-proxy" | "@has-our-network":
+        case "@balances" | "@stands-aside" | "@kube-proxy" | "@has-our-network":
             setattr(survey, tag[1:].replace("-", "_"), True)
         case "@sysctl":
             survey.sysctls[words[0]] = " ".join(words[1:])

@@ -3,7 +3,7 @@
 # With the variable `vip` it also finds out which device uses that address, and with `minor` (37 for
 # Kubernetes 1.37) which APIs of an older API server are in use, but missing in the new one.
 # With `packages` it tries whether apt can install them; a container lacks those of `own_kernel`.
-: "${claim?}" "${tokens?}" "${restoring?}" "${way_back?}" "${conflist?}"
+: "${claim?}" "${tokens?}" "${restoring?}" "${way_back?}" "${conflist?}" "${come_back?}"
 export LC_ALL=C
 # The survey takes most of the time of a deploy that changes nothing, and starting a program is slow
 # on a slow machine. So the shell reads files itself.
@@ -132,6 +132,7 @@ if [ -e /var/lib/homelab/applied/haproxy ] ||
 	grep -qs '^# Written by deploys/cluster.py ' /etc/haproxy/haproxy.cfg; then
 	echo "@balances"
 fi
+[ ! -e "/run/systemd/transient/$come_back.timer" ] || echo @stands-aside
 # Find the MAC address that answers for the VIP. Any packet makes the kernel send an ARP request;
 # port 9 is "discard". The old entry is deleted first, because that device may be off.
 if [ -n "${vip:-}" ] && ! ip -4 addr show | grep -q " $vip/"; then

@@ -64,6 +64,11 @@ def test_keepalived_is_started_if_a_failed_run_left_it_stopped(tmp_path: Path) -
     assert ran.changes == [("Balancers: keepalived", ["cp2"])]
 
 
+def test_an_api_server_gets_clients_again_after_a_killed_turn(tmp_path):
+    ran = plan(tmp_path, r"@cores \d+", r"@stands-aside\n\g<0>", "cp2")
+    assert ran.changes == [("Balancers: end the handover of an earlier run", ["cp2"])]
+
+
 def test_a_cluster_without_workers_also_gets_the_kubelets_rights(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
