@@ -89,7 +89,8 @@ frontend alive
 {_alive(site)}
 frontend api
     bind :{derived.balanced_port(site)}
-{readiness.answer_peers(site)}    use_backend {readiness.SLOW} if {{ nbsrv(api) lt 1 }}
+{readiness.answer_peers(site)}    {readiness.detour(site)}
+    use_backend {readiness.SLOW} if {{ nbsrv(api) lt 1 }}
     default_backend api
 
 {readiness.backends(site, machine)}{_ingress(site, machine)}{_mesh(site)}"""

@@ -38,6 +38,7 @@ SERVES = "serves?"  # asks whether this balancer has an API server; sent by vip_
 VISITORS = "visitors?"  # asks whether it also reaches the ingress, and can take the VIP
 OWN = paths.OWN_BACKEND
 SLOW = "api-slow"  # the backend that also has the slow servers
+PEERS = "api-peers"  # the backend of the other balancers
 CUT = "on-marked-down shutdown-sessions"
 ALIVE = "/livez?exclude=etcd"
 ETCD_PORT = 2381  # kubeadm's listener for metrics: plain HTTP on loopback
@@ -93,11 +94,28 @@ def answer_peers(site: Site) -> str:
     )
 
 
+def detour(site: Site) -> str:
+    """A holder without an API server uses the other balancers, until keepalived has noticed that
+    and moved the VIP. They get the connection at their own address, and so pass none on."""
+    return f"use_backend {PEERS} if {{ dst {site.api.vip} }} !{HAS_API}"
+
+
+def _peers(site: Site, balancer: Machine) -> str:
+    every, port = site.timings.check_ms, derived.balanced_port(site)
+    others = (machine for machine in derived.balancers(site) if machine.name != balancer.name)
+    return (
+        f"backend {PEERS}\n    option tcp-check\n"
+        f'    tcp-check send "{SERVES}\\n"\n    tcp-check expect string up\n'
+        f"    default-server check {_intervals(site, every, every)}\n"
+    ) + "".join(f"    server {machine.name} {machine.address}:{port}\n" for machine in others)
+
+
 def backends(site: Site, balancer: Machine | None = None) -> str:
     """The backends for clients, and those that check. A ``balancer`` that is a machine of its own
     queries itself at its address."""
     planes = derived.control_planes(site)
-    itself = f" agent-addr {(balancer or derived.balancers(site)[0]).address}"
+    balancer = balancer or derived.balancers(site)[0]
+    itself = f" agent-addr {balancer.address}"
     api, slow = "", ""
     for machine in planes:
         server = f"    server {machine.name} {machine.address}:{derived.API_PORT}"
@@ -116,6 +134,7 @@ backend {SLOW}
     balance leastconn
     default-server {CUT}
 {slow}
+{_peers(site, balancer)}
 # These backends have no clients. Their state is the answer to balancers.
 {_checks(site)}"""
 

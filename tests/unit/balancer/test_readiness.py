@@ -37,7 +37,7 @@ class Balancer:
         self.programs = {}
         self.questions = 0  # whether a program is idle
         subprocess.run([tool("ip"), "link", "set", "lo", "up"], check=True)
-        for address in {self.machine.address, self.plane.address}:
+        for address in {self.machine.address, self.plane.address, site.api.vip}:
             subprocess.run([tool("ip"), "address", "add", address, "dev", "lo"], check=True)
         new = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=api -keyout -"
         pem = subprocess.run([tool("openssl"), *new.split()], capture_output=True, check=True)
@@ -49,6 +49,7 @@ class Balancer:
         config = stage(haproxy(site, self.machine), folder) / CONFIG.lstrip("/")
         text = config.read_text().replace(SOCKET, str(folder / "admin.sock"))
         text = text.replace("bind :6443", f"bind {self.machine.address}:6443")
+        text = text.replace("bind :8443", f"bind {self.machine.address}:8443,{site.api.vip}:8443")
         text = text.replace("\nglobal\n", "\nglobal\n    max-spread-checks 100ms\n")
         config.write_text(text.replace(idle.CHROOT, str(folder / "chroot")))
         self.run([tool("haproxy"), "-db", "-f", config])
@@ -282,6 +283,31 @@ def test_a_balancer_whose_servers_are_disabled_by_hand_says_so(start, site):
     assert " 200 " in balancer.ask(*request)
     balancer.admin("; ".join(f"disable server api/{m.name}" for m in derived.control_planes(site)))
     assert " 503 " in balancer.ask(*request)
+    assert balancer.ask("serves?\n") == "down"
+
+
+def test_a_holder_without_a_server_passes_its_clients_to_another_balancer(start):
+    site = lab()
+    peer, port = derived.balancers(site)[1].address, derived.balanced_port(site)
+    balancer = start(site)
+    subprocess.run([tool("ip"), "address", "add", peer, "dev", "lo"], check=True)
+
+    def answer(connection, *_):
+        connection.sendall(b"up\n" if connection.recv(99) == b"serves?\n" else b"the peer\n")
+
+    def asks(address):
+        with suppress(OSError), socket.create_connection((address, port), 30) as connection:
+            connection.sendall(b"a request of a client\n")
+            return connection.recv(99)
+        return b""
+
+    server = balancer.stack.enter_context(socketserver.ThreadingTCPServer((peer, port), answer))
+    threading.Thread(target=server.serve_forever, args=[0.02], daemon=True).start()
+    balancer.stack.callback(server.shutdown)
+    balancer.until(lambda: balancer.row("api-peers")["check_status"].endswith("OK"))
+    balancer.admin("; ".join(f"disable server api/{m.name}" for m in derived.control_planes(site)))
+    balancer.until(lambda: asks(site.api.vip) == b"the peer\n")
+    assert asks(balancer.machine.address) == b""  # as from a peer, so there is no circle
     assert balancer.ask("serves?\n") == "down"
 
 
