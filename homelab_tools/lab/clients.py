@@ -6,6 +6,7 @@ from deploys.kubeadm.documents.components import DNS_NUMBER
 from homelab import shell
 from homelab.site import derived
 from homelab.site.model import Site
+from homelab_tools.lab.daemon import weigh_cgroup
 from homelab_tools.lab.faults import Lab
 from homelab_tools.lab.paths import working_folder
 from homelab_tools.lab.vms.faults import Vms
@@ -23,6 +24,7 @@ EMULATED_PACE = {
     "holders": ["--every", "0.25"],
 }
 ON_NODES = ("service", "dns")  # probes in the network of a machine: they end with its power
+WEIGHT = 4  # of all probes, compared with one machine
 
 
 def probes(
@@ -57,7 +59,20 @@ def probes(
         name = f"kubernetes.default.svc.{site.kubernetes.dns_domain}"
         on_node["dns"] = command("dns", derived.service_address(site, DNS_NUMBER), name)
     user = next(m.name for m in reversed(derived.nodes(site)) if m.name != victim)
-    return entered | {name: on_network_of(lab, user, argv) for name, argv in on_node.items()}
+    entered |= {name: on_network_of(lab, user, argv) for name, argv in on_node.items()}
+    return {name: with_own_share(lab, argv) for name, argv in entered.items()}
+
+
+def with_own_share(lab: Lab, argv: Sequence[str]) -> list[str]:
+    """The command line of a probe that gets processor time as a computer of its own would.
+
+    The lab's machines outweigh the host's programs. Among those, a probe would wait for a core
+    while the machines are busy, and report that as an outage.
+    """
+    if lab.machines_own:
+        return [*argv]
+    members = weigh_cgroup(f"{lab.paths.cgroup}/probes", WEIGHT) / "cgroup.procs"
+    return ["sh", "-c", '[ ! -w "$0" ] || echo $$ >"$0"; exec "$@"', str(members), *argv]
 
 
 def on_network_of(lab: Lab, name: str, argv: Sequence[str]) -> list[str]:

@@ -173,12 +173,12 @@ def unmount_below(folder: Path) -> int:
     return len(points)
 
 
-def weigh_cgroup(cgroup: str) -> None:
+def weigh_cgroup(cgroup: str, weight: int = WEIGHT) -> Path:
     """Create the control group of all machines, and give it processor time for more than one.
 
     By default the kernel gives the whole group as much as one program beside it. While a compiler
     runs on the host, or the probes of a test, etcd and HAProxy then miss their time limits, and the
-    lab's API is away for minutes.
+    lab's API is away for minutes. Returns the group's folder.
     """
     is_v2 = (CGROUPS / "cgroup.controllers").exists()
     group = CGROUPS / ("" if is_v2 else "cpu") / cgroup.lstrip("/")
@@ -186,7 +186,8 @@ def weigh_cgroup(cgroup: str) -> None:
     if group.parent.is_dir():
         group.mkdir(exist_ok=True)
     if (group / file).exists():  # not if the host's groups do not share processor time
-        (group / file).write_text(str(WEIGHT * default))
+        (group / file).write_text(str(weight * default))
+    return group
 
 
 def remove_cgroups(cgroup: str) -> int:
