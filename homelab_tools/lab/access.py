@@ -18,6 +18,8 @@ SSH_OPTIONS = (
     *("-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null"),
     *("-o", "LogLevel=ERROR", "-o", "BatchMode=yes", "-o", "ConnectTimeout=5"),
     *("-o", "IdentitiesOnly=yes"),
+    # The default, sntrup761, takes most of a login's time. These connections leave no computer.
+    *("-o", "KexAlgorithms=curve25519-sha256"),
 )
 
 

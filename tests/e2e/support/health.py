@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import datetime
+import shlex
 
 from homelab.site import derived
 from operations.conditions import static_pods
@@ -106,13 +107,12 @@ def _unreached(rig: Rig) -> str:
 def _static_pods(rig: Rig) -> str:
     """Reads the pods on the machines, because kubelet updates their mirror pods in the API up to
     a minute later."""
-    wrong = []
-    for machine in rig.control_planes:
-        for condition in static_pods(rig.site):
-            said = rig.root(machine, f"( {condition.probe} ) && echo MET || true")
-            if not said.endswith("MET\n"):
-                wrong.append(f"{machine}: not so: {condition.name}: {said.strip()}")
-    return "; ".join(wrong)
+    script = "\n".join(
+        f'said=$( ( {one.probe} ) </dev/null ) || echo not so: {shlex.quote(one.name)}: "$said"'
+        for one in static_pods(rig.site)
+    )
+    wrong = {machine: rig.root(machine, script).strip() for machine in rig.control_planes}
+    return "; ".join(f"{machine}: {said}" for machine, said in wrong.items() if said)
 
 
 def _units(rig: Rig) -> str:
