@@ -41,6 +41,23 @@ spec:
         - type: RequestRedirect
           requestRedirect: {scheme: https, statusCode: 301}
 ---
+# The pods of a dead machine count as ready until its node is NotReady. Without this, their visitors
+# would get an error after ten seconds. Only a request that was never sent is tried at another pod.
+apiVersion: gateway.envoyproxy.io/v1alpha1
+kind: BackendTrafficPolicy
+metadata:
+  name: dead-pods
+  namespace: envoy-gateway-system
+spec:
+  targetRefs:
+    - {group: gateway.networking.k8s.io, kind: Gateway, name: home}
+    - {group: gateway.networking.k8s.io, kind: Gateway, name: internet}
+  timeout:
+    tcp: {connectTimeout: 250ms}
+  retry:
+    numRetries: 5
+    retryOn: {triggers: [connect-failure]}
+---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
 metadata: {name: home}
