@@ -7,6 +7,7 @@ import asyncio
 import ctypes
 import json
 import signal
+import ssl
 import sys
 from argparse import Namespace
 from pathlib import Path
@@ -44,7 +45,12 @@ def _reads(given: Namespace) -> None:
 
 
 def _service(given: Namespace) -> None:
-    _keep_trying(given, {url: get(url, any_page=given.any_page) for url in given.urls})
+    context = ssl.create_default_context(cafile=given.ca) if given.ca else None
+    tries = {
+        url: get(url, address=given.address, context=context, any_page=given.any_page)
+        for url in given.urls
+    }
+    _keep_trying(given, tries)
 
 
 def _dns(given: Namespace) -> None:
@@ -97,6 +103,8 @@ def _parser() -> argparse.ArgumentParser:
     service.set_defaults(run_probe=_service)
     service.add_argument("urls", nargs="+", metavar="URL")
     service.add_argument("--any-page", action="store_true", help="accept each status below 500")
+    service.add_argument("--address", help="connect to it, in place of the URL's host")
+    service.add_argument("--ca", type=Path, help="trust the certificates of this file only")
     _pace(service, every=0.1, timeout=0.5)
 
     dns = probes.add_parser("dns", help="ask a name server for a name, each from a new port")

@@ -108,8 +108,8 @@ def as_markdown(results: Results, figures: Sequence[str], pictures: str = "") ->
 def _overview(results: Results, pictures: str) -> list[str]:
     missed = sum(bool(missed_aims(fault)) for fault in results.faults)
     lines = [
-        "The longest time without an answer, in seconds, as the median of the runs "
-        f"([method](../tests.md#figures)). Bold is above the target: {missed} of "
+        "The longest time without an answer, in seconds; several runs give median / maximum "
+        f"([method](../tests.md#figures)). A bold median is above the target: {missed} of "
         f"{len(results.faults)} faults miss one. This table has them and the main faults.",
         "",
         *_dmz(str(results.settings.get("dmz", ""))),
@@ -124,7 +124,7 @@ def _overview(results: Results, pictures: str) -> list[str]:
 def _dmz(machine: str) -> list[str]:
     note = (
         f"Here the router forwards to the machine `{machine}`, so ingress is down while that is. "
-        "With the VIP as DMZ host, [it is not](../tests.md#figures)."
+        "With the VIP as DMZ host, [it is not](faults-bridge.md)."
     )
     return [note, ""] if machine else []
 
@@ -166,8 +166,10 @@ def _cell(fault: Fault, figure: str, short: bool = False) -> str:
         return "-"
     seen = spread(values)
     text = f"{seen.least:.2f} / {seen.median:.2f} / {seen.most:.2f}"
-    if short or seen.count == 1:
+    if seen.count == 1:
         text = f"{seen.median:.2f}"
+    elif short:
+        text = f"{seen.median:.2f} / {seen.most:.2f}"
     if figure in missed_aims(fault):
         text = f"**{text}**"
     aim = fault.aims.get(figure)

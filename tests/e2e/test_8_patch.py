@@ -10,13 +10,13 @@ from datetime import datetime, timedelta
 
 import pytest
 
-from homelab import shell
 from homelab_tools.wake import Nodes, wait
 from tests.e2e.support import balancers
 from tests.e2e.support.cluster import Cluster
 from tests.e2e.support.drift import SETTLED_S, until_clean
 from tests.e2e.support.faults import Fault
 from tests.e2e.support.health import wait_until_healthy
+from tests.e2e.support.maintenance import PATCH, offer_update, own_sources
 from tests.e2e.support.measuring import measure
 from tests.e2e.support.power import boots, starting_again, wait_until_off
 from tests.e2e.support.pyinfra import Running, changes
@@ -25,28 +25,19 @@ from tests.e2e.support.rig import Rig
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("healthy")]
 
-PATCH, OFF = "deploys/patch.py", "deploys/off.py"
-KEPT = "/root/sources"  # apt's own sources, during this chapter
+OFF = "deploys/off.py"
 
 
 @pytest.fixture(scope="module")
 def offered(rig: Rig) -> Iterator[list[str]]:
     """An update for two machines, whose names it returns. No machine has another source."""
     due = [rig.control_planes[1], rig.workers[0]]
-    for name in rig.nodes:
-        rig.root(name, f"mkdir {KEPT}; mv /etc/apt/sources.list* {KEPT}")
-        # Chapter 6 replaces programs, and in the lab their packages restart no service.
-        rig.root(name, f"({shell.script('facts/host/replaced.sh')}) | xargs -r systemctl restart")
-        if name in due:
-            rig.root(name, shell.script("tests/e2e/support/publish.sh"))
-            source = "deb [trusted=yes] file:/repository ./"
-            rig.root(name, f"echo '{source}' > /etc/apt/sources.list")
-    balancers.move_to(rig, due[0])  # visitors must not notice that their way in reboots
-    wait_until_healthy(rig)
-    yield due
-    for name in rig.nodes:
-        rig.root(name, f"rm -f /etc/apt/sources.list; mv {KEPT}/* /etc/apt; rmdir {KEPT}")
-        rig.root(name, "rm -rf /repository; dpkg --purge tea")
+    with own_sources(rig):
+        for name in due:
+            offer_update(rig, name)
+        balancers.move_to(rig, due[0])  # visitors must not notice that their way in reboots
+        wait_until_healthy(rig)
+        yield due
     assert until_clean(rig, SETTLED_S).ids == set()  # only now: drift reports the test's source
 
 

@@ -13,23 +13,21 @@ import pytest
 
 from deploys.upgrade.operations.upgrade import SNAPSHOT
 from homelab.artefacts.images import HEALTH, locked_image
-from homelab.versions import parse
-from homelab_tools.lab.newer import newer_bundle
 from tests.e2e.support.cluster import Cluster
 from tests.e2e.support.drift import SETTLED_S, drift, until_clean
 from tests.e2e.support.faults import Fault
 from tests.e2e.support.health import wait_until_healthy
 from tests.e2e.support.kill_points import starting
+from tests.e2e.support.maintenance import cordoned, declare_newer, kubelets
 from tests.e2e.support.measuring import measure
 from tests.e2e.support.pyinfra import CLUSTER, Running, changes, deploy
 from tests.e2e.support.report import Report
-from tests.e2e.support.rig import OUTSIDE, Rig, in_network
+from tests.e2e.support.rig import Rig
 from tests.e2e.support.sites import changed
 from tests.e2e.support.waiting import Condition, wait_for
 
 pytestmark = pytest.mark.usefixtures("healthy")
 
-NEXT_PATCH = 2  # 1.37.2 was the newest release of its minor version when this was written
 BOUND = "bound-pod"
 PATCH = "/etc/kubernetes/homelab/patches/kube-apiserver-fails+json.yaml"
 MISSING = "/missing.crt"
@@ -38,26 +36,7 @@ OLD_AGAIN_S = 300
 
 @pytest.fixture(scope="module", autouse=True)
 def newer(rig: Rig) -> str:
-    """Declares the next minor version, for all later runs on this lab. Returns the version."""
-    _, minor, _ = parse(rig.site.kubernetes.version)
-    with in_network(OUTSIDE):  # the lab's own network has no access to the sources
-        bundle = newer_bundle(rig.site, f"1.{minor + 1}.{NEXT_PATCH}")
-    rig.changes["HOMELAB_BUNDLE"] = str(bundle.folder)
-    return str(rig.site.kubernetes.version)
-
-
-def kubelets(rig: Rig) -> dict[str, str]:
-    """The version of each node's kubelet."""
-    with Cluster(rig) as cluster:
-        return {
-            name: node.status.node_info.kubelet_version.removeprefix("v")
-            for name, node in cluster.nodes().items()
-        }
-
-
-def cordoned(rig: Rig) -> set[str]:
-    with Cluster(rig) as cluster:
-        return {name for name, node in cluster.nodes().items() if node.spec.unschedulable}
+    return declare_newer(rig)
 
 
 @pytest.fixture

@@ -11,7 +11,7 @@ from homelab.installation import python
 from homelab_tools.conformance import results
 from homelab_tools.conformance.selections import HARMLESS, SELECTIONS
 from homelab_tools.lab import conformance
-from tests.e2e.support import looking
+from tests.e2e.support import balancers, looking
 from tests.e2e.support.rig import OUTSIDE, in_network
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("healthy")]
@@ -49,11 +49,15 @@ def test_verify_passes_and_leaves_nothing(then_clean, rig, cluster, tests, tmp_p
 @pytest.mark.parametrize("only", ["parallel", "serial"])
 def test_the_labs_command_passes(then_clean, rig, only):
     words = [*python("homelab_tools.lab"), "conformance", "--name", rig.lab.name, "--only", only]
+    slow, out = balancers.taken_out(rig, "self-"), balancers.taken_out(rig, "api/")
     with in_network(OUTSIDE), (rig.folder / f"conformance-{only}.txt").open("w") as progress:
         done = subprocess.run(words, stdout=subprocess.PIPE, stderr=progress, text=True)
         progress.write(done.stdout)
+    slow, out = balancers.taken_out(rig, "self-") - slow, balancers.taken_out(rig, "api/") - out
+    print(f"\n{done.stdout}API servers were slow {slow} times, and taken out {out} times")
     assert done.returncode == 0, done.stdout or Path(progress.name).read_text()[-1000:]
     assert "skipped: " not in done.stdout
+    assert out == 0, "HAProxy has cut the requests of a busy API server"
 
 
 def test_the_network_tests_pass(tests):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
+from homelab_tools.probe.results import MAIN
 from tests.e2e.support import drifts
 from tests.e2e.support.faults import FAULTS
 
@@ -85,10 +86,12 @@ def _storage(name, about, test) -> Suite:
     )
 
 
-def _conformance(name, about, only, *before, options=LONG) -> Suite:
+def _conformance(name, about, only, *before) -> Suite:
     code = tuple(path for path in CONTAINERS if path.removeprefix(":!") not in CONFORMANCE)
     last = "the_network_tests_pass" if only == "network" else f"the_labs_command_passes[{only}]"
-    return _cluster(name, about, *before, f"f_conformance::{last}", options=options, code=code)
+    return _cluster(
+        name, about, *before, f"f_conformance::{last}", options=(*LONG, BRIDGE), code=code
+    )
 
 
 def _vm(name, about, *tests) -> Suite:
@@ -180,6 +183,11 @@ _ALL = (
              "2_again", "3_cluster", "3_machines", "3_ports", "3_runtime", "4_vip"),
     _cluster("balancers", "balancers on machines of their own", "3_machines", "3_ports",
              options=(), HOMELAB_BALANCERS="machines"),
+    _cluster("faults-main", "five runs of the six main faults, and of none",
+             *_faults("nothing", *MAIN), options=("--all", "--repeats=5", BRIDGE)),
+    _cluster("visitors", "TLS through the real gateway: a dead VIP holder, updates, an upgrade",
+             "i_visitors", options=("--all", "--repeats=5", BRIDGE),
+             code=(*CONTAINERS, "platform"), HOMELAB_WORKERS="0"),
     _cluster("faults-power", "one machine loses power", *_faults(*_POWER)),
     _cluster("faults-network", "cut cables, lost packets, frozen machines", *_faults(*_NETWORK)),
     _cluster("faults-programs", "dead and hung programs, full disks, planned moves",
@@ -200,6 +208,11 @@ _ALL = (
     _cluster("drift-service", "drift's reader and timer; notifications",
              "4_drift_reader", "4_drift_timer", "8_messages"),
     _cluster("kills", "the deploy is killed again and again", "7_killed_deploys"),
+    _cluster("kills-rolling", "Debian's updates and an upgrade are killed at each step",
+             "j_kills::updates", "j_kills::an_upgrade", options=(*LONG, BRIDGE),
+             HOMELAB_WORKERS="1"),
+    _cluster("kills-restore", "a restore is killed at each step", "j_kills::a_restore",
+             options=(*LONG, BRIDGE), HOMELAB_CONTROL_PLANES="1", HOMELAB_WORKERS="1"),
     _cluster("backup", "restores: interrupted, on blank machines, with new keys", "8_backup",
              options=(*LONG, BRIDGE)),
     _cluster("certificates", "renewal, also when all have expired", "8_certificates"),
@@ -243,7 +256,7 @@ _ALL = (
     _conformance("conformance-upgrade", "the same after an upgrade", "network",
                  "a_upgrade::an_upgrade_under_load"),
     _conformance("conformance-migration", "the same after the change to Cilium", "network",
-                 "b_migration", options=(*LONG, BRIDGE)),
+                 "b_migration"),
     _application("platform", "Argo CD, Secrets in Git, ingress", "c_platform"),
     _application("login", "a friend logs in by Keycloak", "d_login"),
     _application("prometheus", "alerts", "d_prometheus"),

@@ -10,10 +10,10 @@ from homelab_tools.lab.paths import REPO
 from tests.e2e.support.rig import INVENTORY
 
 
-def homelab(rig, *words, code=0, timeout=600):
+def homelab(rig, *words, code=0, timeout=600, inventory=INVENTORY):
     done = subprocess.run(
         [*python("homelab_tools.cli"), *map(str, words)], cwd=REPO, timeout=timeout, text=True,
-        env={**os.environ, **rig.environment, "HOMELAB_INVENTORY": str(INVENTORY)},
+        env={**os.environ, **rig.environment, "HOMELAB_INVENTORY": str(inventory)},
         stdin=subprocess.DEVNULL, capture_output=True,
     )  # fmt: skip
     assert code in (None, done.returncode), done.stdout + done.stderr

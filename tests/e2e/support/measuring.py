@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from homelab_tools.lab import clients
@@ -68,14 +69,17 @@ def probes(rig: Rig, run: str, victim: str = "") -> dict[str, list[str]]:
     return clients.probes(rig.lab, rig.site, run, service, victim, lan)
 
 
-def measure(rig: Rig, fault: Fault, run: str) -> Measured:
+def measure(rig: Rig, fault: Fault, run: str, visitor: Sequence[str] = ()) -> Measured:
     """Starts the fault, ends it, waits until the cluster is healthy, and evaluates the probes. The
-    cluster must be healthy before.
+    cluster must be healthy before. ``visitor``: another command line for the probe of the ingress.
 
     Raises UnmetError if the cluster does not recover by itself.
     """
     victim = choose(rig, fault.victim)
-    with Running(probes(rig, run, victim), rig.folder / "probes" / run) as running:
+    watched = probes(rig, run, victim)
+    if visitor:
+        watched["ingress"] = clients.with_own_share(rig.lab, rig.lab.nsenter(visitor))
+    with Running(watched, rig.folder / "probes" / run) as running:
         time.sleep(BEFORE_S)
         began = time.monotonic()
         struck = fault.strike(rig, victim)

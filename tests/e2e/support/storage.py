@@ -69,7 +69,7 @@ def built_image(name: str) -> Path:
     (wanted,) = (image(one) for one in starter.images_of_others() if f"/{name}:" in one)
 
     def build(folder: Path) -> None:
-        parts = [part for part in PLATFORM if part.name == name]
+        parts = [part for part in PLATFORM if part.name in (name, f"envoy-{name}")]
         programs = {one: golang.built(p, p.version) / one for p in parts for one in p.programs}
         images.write(wanted, Sources(programs, "", "", Apt(), folder), folder, architecture())
 
