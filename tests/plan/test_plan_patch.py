@@ -70,6 +70,7 @@ def test_workers_first_and_one_machine_at_a_time(tmp_path: Path) -> None:
     assert ran.code == 0, ran.err
     of_worker = [
         "pods of X move away",
+        "X, its turn is recorded",
         "X, updates and restarts of services",
         "X, reboot if an update needs it",
         "X takes pods again",
@@ -79,7 +80,7 @@ def test_workers_first_and_one_machine_at_a_time(tmp_path: Path) -> None:
     assert ran.changes == [
         (f"Patch: {step.replace('X', machine)}", [machine])
         for machine, steps in (("w1", of_worker), ("cp2", of_plane))
-        for step in ("X, its turn begins", *steps, "X, its turn ends")
+        for step in (*steps, "X, its turn ends")
     ]
     names = [entry["name"] for entry in ran.plan]
     assert names.index("Patch: w1, gate") < names.index("Stage: updates of cp2")
@@ -180,7 +181,7 @@ def test_backups_pause_for_the_whole_turn(tmp_path, monkeypatch):
     monkeypatch.setitem(plans.FILES, "lab", site)
     ran = patch(tmp_path, {"w1": OPENSSL})
     assert ran.code == 0, ran.err
-    assert ran.changes[1] == ("Patch: w1, backups end and pause", ["w1"])
+    assert ran.changes[0] == ("Patch: w1, backups end and pause", ["w1"])
     assert ran.changes[-2] == ("Patch: w1, backups go on", ["w1"])
 
 

@@ -38,11 +38,11 @@ def install_updates() -> Generator[StringCommand, None, None]:
 
 
 @operation()
-def begin_turn() -> Generator[StringCommand, None, None]:
-    """Until :func:`end_turn`, each run repeats this machine's turn, also with no update left."""
+def mark_unfinished() -> Generator[StringCommand, None, None]:
+    """Until :func:`mark_finished`, each run repeats this turn, also with no update left."""
     yield StringCommand(step_script(f"install -D -m 644 /dev/null {UNFINISHED}"))
 
 
 @operation()
-def end_turn() -> Generator[StringCommand, None, None]:
+def mark_finished() -> Generator[StringCommand, None, None]:
     yield StringCommand(step_script(f"rm -f {UNFINISHED}"))

@@ -79,10 +79,10 @@ def patch_machine(run: Run, machine: Machine) -> None:
     """Install the updates of one machine. Its pods move away, because it may reboot."""
     more = conditions.balancer_works(run.site) if is_balancer(run, machine) else ()
     backups = [job.name for job in timers.jobs(run.site, machine)]
-    patch.begin_turn(name=f"Patch: {machine.name}, its turn begins")
     if backups:
         jobs.pause(name=f"Patch: {machine.name}, backups end and pause", jobs=backups)
     with turn(run, machine, "Patch", more, evict=True):
+        patch.mark_unfinished(name=f"Patch: {machine.name}, its turn is recorded")
         patch.install_updates(
             name=f"Patch: {machine.name}, updates and restarts of services",
             _timeout=patch.LIMIT_S,
@@ -90,7 +90,7 @@ def patch_machine(run: Run, machine: Machine) -> None:
         power.reboot_if_due(name=f"Patch: {machine.name}, reboot if an update needs it")
     if backups:
         jobs.resume(name=f"Patch: {machine.name}, backups go on", jobs=backups)
-    patch.end_turn(name=f"Patch: {machine.name}, its turn ends")
+    patch.mark_finished(name=f"Patch: {machine.name}, its turn ends")
 
 
 def refresh_kubeconfig(run: Run) -> None:
