@@ -18,6 +18,7 @@ from deploys.kubeadm import layers
 from deploys.kubeadm.documents.fixed_settings import fixed_settings
 from deploys.preflight.ipam import with_ipam_of
 from homelab.artefacts import images
+from homelab.hints import hint
 from homelab.site import derived
 from homelab.site.model import Site
 from operations.run import Run, once
@@ -77,6 +78,8 @@ def refuse_empty_cluster(run: Run) -> None:
     if run.site.backup is None or _switch("start", "empty") or not run.founding:
         return
     empty = f"begin an empty cluster; all backups stay: {command('cluster')} --data start=empty"
+    if run.members:  # workers of the lost cluster, beside which no second one may begin
+        empty = f"take the rest down with {hint('reset', cluster=run.site.name)}\nand then {empty}"
     try:
         found = look(run, "list")
     except Failure as failure:
