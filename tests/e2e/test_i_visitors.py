@@ -2,10 +2,10 @@
 lab, and there is no way back."""
 
 import time
-from dataclasses import replace
 
 import pytest
 
+from homelab_tools.lab.paths import REPO
 from tests.e2e.support import balancers, looking, maintenance, workload
 from tests.e2e.support.faults import FAULTS, Fault
 from tests.e2e.support.gateway import PODS, Gateway
@@ -13,6 +13,7 @@ from tests.e2e.support.health import RENEWED_S, wait_until_healthy
 from tests.e2e.support.measuring import measure
 from tests.e2e.support.power import boots, starting_again
 from tests.e2e.support.pyinfra import DEPLOY_S
+from tests.e2e.support.report import Report
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("healthy")]
 
@@ -24,6 +25,12 @@ def gateway(rig):
     gateway = Gateway(rig)
     gateway.install()
     return gateway
+
+
+@pytest.fixture(scope="module")
+def report(rig):
+    columns = ("ingress", "ingress failed %", "reads", "writes", "VIP moves")
+    return Report(rig, REPO / "docs/results", "visitors", "What a visitor saw, by TLS", columns)
 
 
 @pytest.fixture
@@ -51,9 +58,10 @@ def planned(gateway, command, title, said):
         began = time.monotonic()
         options = {"inventory": gateway.inventory, "timeout": DEPLOY_S}
         said.append(looking.homelab(rig, command, "-y", **options))
+        print(said[-1])
         return began
 
-    return Fault(f"gateway-{command}", f"TLS gateway: {title}", "holder", strike, None, AIMS, 0)
+    return Fault(command, title, "holder", strike, None, AIMS, 0)
 
 
 @pytest.mark.parametrize("name", PODS)
@@ -62,8 +70,7 @@ def test_the_replicas_are_on_different_machines(gateway, name):
 
 
 def test_the_holder_loses_power(visit, repeats):
-    (off,) = (fault for fault in FAULTS if fault.name == "vip-holder-off")
-    fault = replace(off, name="gateway-off", title=f"TLS gateway: {off.title}")
+    (fault,) = (fault for fault in FAULTS if fault.name == "vip-holder-off")
     for number in range(repeats):
         # Those of one second. Half of all requests meet a dead pod for as long as it is off.
         assert visit(fault, number).failed["ingress"].failed <= 10
