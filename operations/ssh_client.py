@@ -10,7 +10,7 @@ import re
 import shutil
 import socket
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
@@ -173,10 +173,29 @@ def _is_usable(key: str) -> bool:
     return True
 
 
+@contextmanager
+def _end_as_failure() -> Iterator[None]:
+    """paramiko raises EOFError if the connection ends while it waits for a reply. pyinfra takes
+    that for a bug of its own, and prints a traceback."""
+    try:
+        yield
+    except EOFError as error:
+        raise SSHException("the connection has ended") from error
+
+
 class Connector(ssh.SSHConnector):
+    @_end_as_failure()
     def run_shell_command(self, *args: Any, **arguments: Any) -> Any:
         arguments["_env"] = {**ENGLISH, **(arguments.get("_env") or {})}
         return super().run_shell_command(*args, **arguments)
+
+    @_end_as_failure()
+    def put_file(self, *args: Any, **arguments: Any) -> Any:
+        return super().put_file(*args, **arguments)
+
+    @_end_as_failure()
+    def get_file(self, *args: Any, **arguments: Any) -> Any:
+        return super().get_file(*args, **arguments)
 
     def get_file_transfer_connection(self) -> Any:
         if isinstance(self.client, Client) and self.client.sftp_after_greeting:

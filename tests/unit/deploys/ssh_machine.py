@@ -10,6 +10,7 @@ import socket
 import subprocess
 import sys
 import threading
+from pathlib import Path
 from typing import IO
 
 import paramiko
@@ -34,10 +35,14 @@ class Commands(paramiko.ServerInterface):
         return OPEN_SUCCEEDED
 
     def check_channel_exec_request(self, channel: paramiko.Channel, command: bytes) -> bool:
+        if b"hang-up" in command:
+            channel.transport.sock.shutdown(socket.SHUT_RDWR)
         threading.Thread(target=self.run, args=(channel, command), daemon=True).start()
         return True
 
     def check_channel_subsystem_request(self, channel: paramiko.Channel, name: str) -> bool:
+        if Path(self.root, "run/hang-up").exists():
+            channel.transport.sock.shutdown(socket.SHUT_RDWR)
         return True  # SFTP: nobody answers, as if the disk hangs
 
     def run(self, channel: paramiko.Channel, command: bytes) -> None:

@@ -105,6 +105,15 @@ def test_a_step_fails_within_a_minute_after_its_machine_lost_power(
     assert not has(rack.b, "/run/second")
 
 
+@pytest.mark.parametrize("first", ["hang-up", "upload"])
+def test_the_connection_ends_before_the_machine_has_accepted_the_step(rack, first):
+    rack.a.write("/run/hang-up")
+    said = rack.deploy("laptop", first).result(timeout=60)
+    assert said.code != 0
+    assert "a: lost the SSH connection in the step 'Work: first', " in said.err, said.err
+    assert "Traceback" not in said.err
+
+
 @pytest.mark.parametrize("first", ["sleep 600", "upload"])
 def test_a_step_that_hangs_is_given_up(rack: Rack, first: str) -> None:
     said = rack.deploy("laptop", first, _timeout=5).result(timeout=60)
