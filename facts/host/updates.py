@@ -24,7 +24,7 @@ class Updates(Reading):
 
     packages: Mapping[str, str] | None = None
     replaced: tuple[str, ...] | None = None
-    unfinished: bool = False
+    unfinished: bool | None = None
 
 
 def parse(output: list[str]) -> Updates:
@@ -33,12 +33,13 @@ def parse(output: list[str]) -> Updates:
     if not replies:
         return PendingUpdates.default()
     unread = {name: answer.failure for name, answer in replies.items() if answer.failure}
-    packages = replaced = None
+    packages = replaced = unfinished = None
     if "packages" not in unread:
         packages = dict(map(_package, replies["packages"].output.splitlines()))
     if "replaced" not in unread:
         replaced = tuple(replies["replaced"].output.splitlines())
-    unfinished = "unfinished" in replies and bool(replies["unfinished"].output)
+    if "unfinished" in replies and "unfinished" not in unread:
+        unfinished = bool(replies["unfinished"].output)
     return Updates(packages, replaced, unfinished, unread=unread)
 
 

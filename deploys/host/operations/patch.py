@@ -45,4 +45,5 @@ def mark_unfinished() -> Generator[StringCommand, None, None]:
 
 @operation()
 def mark_finished() -> Generator[StringCommand, None, None]:
+    """End the turn that :func:`mark_unfinished` began."""
     yield StringCommand(step_script(f"rm -f {UNFINISHED}"))

@@ -70,7 +70,7 @@ def describe(updates: Updates, apt: Apt) -> str:
         "to repair": [*(apt.broken or ())],
         "to restart": [*(updates.replaced or ())],
         "reboot": apt.reboot_reasons,
-        "to finish": ["its turn of an earlier run"] * updates.unfinished,
+        "to finish": ["its turn of an earlier run"] * bool(updates.unfinished),
     }
     return "; ".join(f"{what}: {', '.join(items)}" for what, items in parts.items() if items)
 

@@ -81,7 +81,7 @@ def test_every_line_of_a_capture_is_read() -> None:
     lines = capture("control-plane")
     assert len(parse(lines).packages) == sum(line.startswith("@package ") for line in lines)
     shown = {line.split(" ")[0] for line in lines}
-    had_none = {"@swap", "@token", "@vip-held-by", "@restoring"}
+    had_none = {"@swap", "@token", "@vip-held-by", "@restoring", "@stands-aside"}
     later = {"@began", "@encrypts", "@encryption-form", "@balances", "@sysctl", "@filesystems",
              "@nameservers", "@runs", "@dropped", "@no-metrics", "@refused", "@bridge",
              "@kube-proxy", "@half-installed", "@apt", "@source", "@source-error",

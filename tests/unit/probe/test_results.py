@@ -61,7 +61,7 @@ def test_a_wide_table_shows_medians_and_folds_the_rest():
     minor = Fault("minor", "within its target", {"vip": 1}, [{"vip": 0.5}])
     shown, folded = as_markdown(Results("", {}, [KILLED, moves, minor]), COLUMNS).split("<details>")
     assert (minor.title in shown, minor.title in folded) == (False, True)
-    assert "| 3 | 0.70 | - | **2.10** | - | - | - |" in shown
+    assert "| 3 | 0.70 / 0.80 | - | **2.10 / 2.50** | - | - | - |" in shown
     assert "2 of 3 faults miss one" in shown
     assert "**1.00** (≤ 0)" in folded
     assert all(f"| {name} |" in folded for name in COLUMNS)
