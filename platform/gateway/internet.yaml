@@ -61,6 +61,8 @@ spec:
       envoyService:
         name: internet
         type: NodePort
+        # Only machines with an Envoy answer other machines, so HAProxy's checks see a dead one.
+        externalTrafficPolicy: Local
         patch:
           type: StrategicMerge
           value:

@@ -73,11 +73,16 @@ def taken_out(rig: Rig, prefix: str) -> int:
 def down(rig: Rig) -> str:
     """Which balancer sees which server as down; empty if all expected servers are up.
 
-    Nothing in the lab serves HTTPS behind the ingress, so those servers are expected to be down.
+    The lab's workload serves no HTTPS. The gateway answers only on the machines of its pods.
     """
     bad = []
     for machine in derived.balancers(rig.site):
-        for server, status in backends(rig, machine.name).items():
-            if status != "UP" and not server.startswith("ingress-https/"):
+        servers = backends(rig, machine.name)
+        https = [status for name, status in servers.items() if name.startswith("ingress-https/")]
+        if https.count("UP") < rig.gateways:
+            bad.append(f"{machine.name}: ingress-https {https}")
+        optional = "ingress-" if rig.gateways else "ingress-https/"
+        for server, status in servers.items():
+            if status != "UP" and not server.startswith(optional):
                 bad.append(f"{machine.name}: {server} {status}")
     return ", ".join(bad)

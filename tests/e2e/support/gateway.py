@@ -113,6 +113,7 @@ class Gateway:
         own = [one for one in yaml.safe_load_all(text) if "cert-manager" not in one["apiVersion"]]
         self.lab.apply(yaml.safe_dump_all(own))
         self.lab.apply(WEB.replace("IMAGE", locked_image(rig.site, HEALTH).reference))
+        rig.gateways = 2
         self.wait()
 
     def wait(self):

@@ -36,6 +36,7 @@ class Rig:
     # changed settings (HOMELAB_…) of the inventory
     changes: dict[str, str] = field(default_factory=dict)
     installed: Installation | None = None  # with --wheel: the toolkit that has made the lab
+    gateways: int = 0  # pods of the starter's gateway, if that has replaced the workload's ingress
 
     @property
     def on_vms(self) -> bool:
