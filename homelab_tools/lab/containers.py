@@ -5,6 +5,7 @@ import re
 import signal
 import subprocess
 import time
+from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
@@ -78,7 +79,13 @@ class Containers(Lab):
         return self._run(name, ["env", *host, *docker], timeout, script)
 
     def kill(self, name: str) -> float:
-        """When its first process is killed, the kernel kills all others: pid_namespaces(7)."""
+        """When its first process is killed, the kernel kills all others: pid_namespaces(7).
+
+        The link goes down first. The host's kernel would close the machine's connections and
+        refuse new ones, but a machine without power tells nobody.
+        """
+        with suppress(LabError):  # it has no link
+            self.cut(name)
         os.kill(self.pid(name), signal.SIGKILL)
         at = time.monotonic()
         # Docker's call returns when the container has stopped. It also unfreezes a frozen one,
