@@ -97,6 +97,18 @@ def _envoy(sources: Sources) -> Recipe:
     return Recipe(fill, {"Entrypoint": ["/usr/local/bin/envoy"]})
 
 
+def _gateway(sources: Sources) -> Recipe:
+    """Envoy's pod ends only after this program has written /tmp/shutdown-ready."""
+    bare = program("envoy-gateway")(sources)
+
+    def fill(root: Path) -> None:
+        bare.fill(root)
+        (root / "tmp").mkdir()
+        (root / "tmp").chmod(0o1777)
+
+    return Recipe(fill, bare.config)
+
+
 def _keycloak(sources: Sources) -> Recipe:
     """Like upstream's Containerfile: any user of the group 0 may write below /opt/keycloak."""
 
@@ -157,7 +169,7 @@ RECIPES: dict[str, Callable[[Sources], Recipe]] = {
         for role in ("cainjector", "controller", "webhook")
     },
     "envoy": _envoy,
-    "gateway": program("envoy-gateway"),
+    "gateway": _gateway,
     "valkey": _debians("valkey-server", "/usr/bin/valkey-server"),
     "haproxy": _debians("haproxy", "/usr/sbin/haproxy"),
     "alertmanager": _debians(
