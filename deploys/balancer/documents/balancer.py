@@ -112,7 +112,8 @@ def _ingress(site: Site, machine: Machine) -> str:
 
     A node prefers its own port, so that no connection depends on a third machine. That port leads
     to the pod of a dead machine until its node is NotReady, so a connection is tried often and not
-    for long: with one of two pods dead, one in 2048 fails.
+    for long: with one of two pods dead, one in 2048 fails. The checks meet that pod, too. So if
+    they have taken out every port, visitors still try.
     """
     if site.ingress is None or not derived.is_dmz_host(site, machine):
         return ""
@@ -122,6 +123,14 @@ def _ingress(site: Site, machine: Machine) -> str:
     )
     proxy = " send-proxy-v2" if site.ingress.proxy_protocol else ""
     nodes = sorted(derived.nodes(site), key=lambda node: node != machine)
+    last = [machine] if derived.is_node(machine) else nodes
+
+    def servers(machines: list[Machine], port: int, options: str = "", prefix: str = "") -> str:
+        return "".join(
+            f"    server {prefix}{m.name} {m.address}:{port}{options.format(m.name)}\n"
+            for m in machines
+        )
+
     return "".join(
         f"""
 frontend ingress-{name}
@@ -129,16 +138,23 @@ frontend ingress-{name}
     # Visitors must leave connections for the API.
     maxconn 1500
     timeout client 1h
-    default_backend ingress-{name}
+    default_backend visitors-{name}
 
+# This backend only checks.
 backend ingress-{name}
+    timeout connect {site.timings.reach_ms}ms
+    default-server {readiness.reach_backend(site)}{proxy}
+{servers(nodes, node_port)}
+backend visitors-{name}
     balance {"first" if derived.is_node(machine) else "leastconn"}
+    option allbackups
     timeout connect {site.timings.reach_ms}ms
     retries 10
     timeout server 1h
-    default-server {readiness.reach_backend(site)}{proxy}
 """
-        + "".join(f"    server {node.name} {node.address}:{node_port}\n" for node in nodes)
+        + (proxy and f"    default-server{proxy}\n")
+        + servers(nodes, node_port, f" track ingress-{name}/{{}}")
+        + servers(last, node_port, " backup", "unchecked:")
         for name, port, node_port in frontends
     )
 

@@ -83,6 +83,6 @@ def down(rig: Rig) -> str:
             bad.append(f"{machine.name}: ingress-https {https}")
         optional = "ingress-" if rig.gateways else "ingress-https/"
         for server, status in servers.items():
-            if status != "UP" and not server.startswith(optional):
+            if status != "UP" and not server.startswith((optional, "visitors-")):
                 bad.append(f"{machine.name}: {server} {status}")
     return ", ".join(bad)

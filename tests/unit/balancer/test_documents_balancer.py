@@ -60,7 +60,7 @@ def test_each_balancer_can_be_the_dmz_host_and_prefers_its_own_node_port(dmz, tm
 
 
 def test_only_a_gateway_that_expects_it_gets_the_clients_addresses() -> None:
-    for site, backends in ((lab(), 0), (rack(), 2)):
+    for site, backends in ((lab(), 0), (rack(), 4)):
         config = "".join(text(haproxy(site, m), CONFIG) for m in derived.balancers(site))
         assert config.count(" send-proxy-v2\n") == backends
 

@@ -324,3 +324,15 @@ def test_a_balancer_says_whether_it_reaches_the_ingress(start):
         balancer.until(lambda: balancer.ask("visitors?\n") == "down")  # as if keepalived had ended
         balancer.programs["etcd"].kill()
         balancer.until(lambda: answers() == (["503"], "down"))
+
+
+@pytest.mark.parametrize("site", [lab(), rack()], ids=["on a node", "on its own machine"])
+def test_visitors_get_through_a_port_whose_checks_have_met_a_dead_pod(start, site):
+    balancer = start(site.replace(ingress=Ingress()))
+    for node in derived.nodes(site):
+        balancer.admin(f"set server ingress-https/{node.name} state maint")
+    with socket.create_server((balancer.plane.address, 30443)) as port, balancer.connect(443) as it:
+        port.settimeout(10)
+        it.sendall(b"hello")
+        with port.accept()[0] as forwarded:
+            assert forwarded.recv(5) == b"hello"
