@@ -61,7 +61,8 @@ spec:
       envoyService:
         name: internet
         type: NodePort
-        # Only machines with an Envoy answer other machines, so HAProxy's checks see a dead one.
+        # With kube-proxy, a machine's port leads others only to its own Envoy, so that HAProxy's
+        # checks find a dead one.
         externalTrafficPolicy: Local
         patch:
           type: StrategicMerge

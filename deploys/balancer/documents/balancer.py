@@ -112,8 +112,8 @@ def _ingress(site: Site, machine: Machine) -> str:
 
     A node prefers its own port, so that no connection depends on a third machine. That port leads
     to the pod of a dead machine until its node is NotReady, so a connection is tried often and not
-    for long: with one of two pods dead, one in 2048 fails. The checks meet that pod, too. So if
-    they have taken out every port, visitors still try.
+    for long: with one of two pods dead, one in 2048 fails. The checks meet that pod, too, so more
+    of them must fail. And if they have taken out every port, visitors still try.
     """
     if site.ingress is None or not derived.is_dmz_host(site, machine):
         return ""
@@ -122,8 +122,8 @@ def _ingress(site: Site, machine: Machine) -> str:
         ("https", 443, site.ingress.https_node_port),
     )
     proxy = " send-proxy-v2" if site.ingress.proxy_protocol else ""
-    nodes = sorted(derived.nodes(site), key=lambda node: node != machine)
-    last = [machine] if derived.is_node(machine) else nodes
+    own = [node for node in derived.nodes(site) if node == machine]
+    others = [node for node in derived.nodes(site) if node != machine]
 
     def servers(machines: list[Machine], port: int, options: str = "", prefix: str = "") -> str:
         return "".join(
@@ -144,17 +144,17 @@ frontend ingress-{name}
 backend ingress-{name}
     timeout connect {site.timings.reach_ms}ms
     default-server {readiness.reach_backend(site)}{proxy}
-{servers(nodes, node_port)}
+{servers(own, node_port, f" fall {3 * site.timings.reach_fall}")}{servers(others, node_port)}
 backend visitors-{name}
-    balance {"first" if derived.is_node(machine) else "leastconn"}
+    balance {"first" if own else "roundrobin"}
     option allbackups
     timeout connect {site.timings.reach_ms}ms
     retries 10
     timeout server 1h
 """
         + (proxy and f"    default-server{proxy}\n")
-        + servers(nodes, node_port, f" track ingress-{name}/{{}}")
-        + servers(last, node_port, " backup", "unchecked:")
+        + servers(own + others, node_port, f" track ingress-{name}/{{}}")
+        + servers(own or others, node_port, " backup", "unchecked:")
         for name, port, node_port in frontends
     )
 

@@ -45,7 +45,7 @@ def test_only_the_dmz_host_accepts_traffic_from_the_internet() -> None:
             assert ("bind :443\n" in config) == (machine.name == site.ingress.dmz)
             if "bind :443\n" in config:
                 for node in derived.nodes(site):
-                    assert f"server {node.name} {node.address}:30443\n" in config
+                    assert f"server {node.name} {node.address}:30443 track " in config
 
 
 @pytest.mark.parametrize("dmz", [None, lab().api.vip])
@@ -54,7 +54,7 @@ def test_each_balancer_can_be_the_dmz_host_and_prefers_its_own_node_port(dmz, tm
     for machine in derived.balancers(site):
         layer = haproxy(site, machine)
         assert run_check(layer, tmp_path / machine.name) == ""
-        servers = re.findall(r"server (\S+) \S+:30443\n", text(layer, CONFIG))
+        servers = re.findall(r"server (\S+) \S+:30443 track ", text(layer, CONFIG))
         assert servers[0] == machine.name
         assert sorted(servers) == sorted(node.name for node in derived.nodes(site))
 
