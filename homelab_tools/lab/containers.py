@@ -84,10 +84,10 @@ class Containers(Lab):
         The link goes down first. The host's kernel would close the machine's connections and
         refuse new ones, but a machine without power tells nobody.
         """
+        pid, at = self.pid(name), time.monotonic()
         with suppress(LabError):  # it has no link
-            self.cut(name)
-        os.kill(self.pid(name), signal.SIGKILL)
-        at = time.monotonic()
+            at = self.cut(name)
+        os.kill(pid, signal.SIGKILL)
         # Docker's call returns when the container has stopped. It also unfreezes a frozen one,
         # whose processes could not end otherwise.
         self.docker.act(self.container(name), "kill", fine=(409,))
@@ -176,7 +176,12 @@ class Containers(Lab):
         if found["State"]["Paused"]:
             return "frozen"
         shown = _read_output(self.nsenter(["ip", "-o", "link", "show", "up"]))
-        return "up" if f" {self.veth(name)}@" in shown else "cut"
+        try:
+            return "up" if f" {self.veth(name)}@" in shown else "cut"
+        except LabError:
+            if os.path.exists(f"/proc/{found['State']['Pid']}/root"):
+                raise
+            return "off"  # since Docker's answer
 
     def _pause(self, name: str, wanted: bool) -> None:
         if self.inspect(name)["State"]["Paused"] != wanted:
