@@ -20,7 +20,7 @@ from cryptography.exceptions import UnsupportedAlgorithm
 from paramiko import Channel, PKey, SFTPClient, SSHException
 from paramiko.pkey import UnknownKeyType
 from pyinfra import logger
-from pyinfra.api.exceptions import PyinfraError
+from pyinfra.api.exceptions import ConnectError, PyinfraError
 from pyinfra.connectors import ssh
 from pyinfra.connectors.ssh_util import load_key_with_certificate
 from pyinfra.connectors.sshuserclient import client
@@ -200,7 +200,13 @@ class Connector(ssh.SSHConnector):
     def get_file_transfer_connection(self) -> Any:
         if isinstance(self.client, Client) and self.client.sftp_after_greeting:
             return self.client.sftp_after_greeting
-        return super().get_file_transfer_connection()
+        try:
+            return super().get_file_transfer_connection()
+        except ConnectError as error:  # pyinfra blames sshd's settings for any failure
+            transport = self.client.get_transport() if self.client else None
+            if transport and transport.is_active():
+                raise
+            raise SSHException("the connection has ended") from error
 
     def disconnect(self) -> None:
         """All that pyinfra's does; but that one would look for the cache on the method above."""

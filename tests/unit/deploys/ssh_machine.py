@@ -43,6 +43,8 @@ class Commands(paramiko.ServerInterface):
     def check_channel_subsystem_request(self, channel: paramiko.Channel, name: str) -> bool:
         if Path(self.root, "run/hang-up").exists():
             channel.transport.sock.shutdown(socket.SHUT_RDWR)
+        if Path(self.root, "run/hang-up-later").exists():
+            threading.Timer(0.5, channel.transport.sock.shutdown, [socket.SHUT_RDWR]).start()
         return True  # SFTP: nobody answers, as if the disk hangs
 
     def run(self, channel: paramiko.Channel, command: bytes) -> None:

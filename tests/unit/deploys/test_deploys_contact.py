@@ -105,9 +105,9 @@ def test_a_step_fails_within_a_minute_after_its_machine_lost_power(
     assert not has(rack.b, "/run/second")
 
 
-@pytest.mark.parametrize("first", ["hang-up", "upload"])
-def test_the_connection_ends_before_the_machine_has_accepted_the_step(rack, first):
-    rack.a.write("/run/hang-up")
+@pytest.mark.parametrize(("first", "when"), [("hang-up", ""), ("upload", ""), ("upload", "-later")])
+def test_the_connection_ends_before_the_machine_has_accepted_the_step(rack, first, when):
+    rack.a.write(f"/run/hang-up{when}")
     said = rack.deploy("laptop", first).result(timeout=60)
     assert said.code != 0
     assert "a: lost the SSH connection in the step 'Work: first', " in said.err, said.err
