@@ -179,7 +179,8 @@ class Containers(Lab):
         try:
             return "up" if f" {self.veth(name)}@" in shown else "cut"
         except LabError:
-            if os.path.exists(f"/proc/{found['State']['Pid']}/root"):
+            # Path.exists raises the EACCES that /proc gives for a process that has just gone.
+            if os.path.exists(f"/proc/{found['State']['Pid']}/root"):  # noqa: PTH110
                 raise
             return "off"  # since Docker's answer
 
