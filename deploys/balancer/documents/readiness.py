@@ -125,13 +125,15 @@ def backends(site: Site, balancer: Machine | None = None) -> str:
         api += f"{server} {asks}\n"
         slow += f"{server} track api/{machine.name}\n"
     # Sessions last for hours. With leastconn a backend that returns gets the new ones.
+    # So does a dead one, until its checks have failed: a connection soon tries the next.
+    balance = f"balance leastconn\n    timeout connect {site.timings.reach_ms}ms\n    retries 10"
     return f"""backend api
-    balance leastconn
+    {balance}
     default-server {reach_backend(site)} {_agent_check(site)} {CUT}
 {api}
 # The same servers, up and down as above, but always with their full weight.
 backend {SLOW}
-    balance leastconn
+    {balance}
     default-server {CUT}
 {slow}
 {_peers(site, balancer)}

@@ -336,3 +336,16 @@ def test_visitors_get_through_a_port_whose_checks_have_met_a_dead_pod(start, sit
         it.sendall(b"hello")
         with port.accept()[0] as forwarded:
             assert forwarded.recv(5) == b"hello"
+
+
+def test_a_connection_does_not_wait_for_a_dead_machine_as_long_as_for_a_check(start):
+    balancer = start(lab(timings=lab().timings.replace(check_timeout_ms=PATIENT)))
+    dead = derived.control_planes(balancer.site)[1]
+    silent = f"type filter hook input priority 0; ip daddr {dead.address} drop;"
+    subprocess.run([tool("nft"), f"table ip t {{ chain c {{ {silent} }}; }}"], check=True)
+    subprocess.run([tool("ip"), "address", "add", dead.address, "dev", "lo"], check=True)
+    balancer.watch()  # so the dead one has fewer connections, and gets the next
+    balancer.another_is_ready()
+    balancer.watch()
+    rows = {(row["pxname"], row["svname"]): row for row in _rows(balancer.admin("show stat"))}
+    assert int(rows["api", dead.name]["wredis"]) > 0
