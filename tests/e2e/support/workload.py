@@ -27,6 +27,16 @@ def ensure(rig: Rig, cluster: Cluster) -> None:
         apps.create_namespaced_daemon_set(NAMESPACE, pods(rig.site))
     if not _exists(lambda: core.read_namespaced_service(NAME, NAMESPACE)):
         core.create_namespaced_service(NAMESPACE, service(rig.site))
+    elif _gets_address(rig, cluster):
+        found = core.read_namespaced_service(NAME, NAMESPACE)
+        if found.spec.type == "NodePort":  # from before the change to Cilium
+            core.patch_namespaced_service(NAME, NAMESPACE, {"spec": {"type": "LoadBalancer"}})
+
+
+def _gets_address(rig: Rig, cluster: Cluster) -> bool:
+    named = {"field_selector": "metadata.name=kube-proxy"}  # then no Service has one
+    proxies = cluster.apps.list_namespaced_daemon_set("kube-system", **named).items
+    return bool(rig.site.network.load_balancer_range) and not proxies
 
 
 def problem(rig: Rig, cluster: Cluster) -> str:
@@ -40,10 +50,7 @@ def problem(rig: Rig, cluster: Cluster) -> str:
     addresses = [a.ip for subset in endpoints.subsets or [] for a in subset.addresses or []]
     if len(addresses) != len(rig.nodes):
         return f"{len(addresses)} endpoints for {len(rig.nodes)} nodes"
-    named = {"field_selector": "metadata.name=kube-proxy"}  # then no Service has one
-    proxies = cluster.apps.list_namespaced_daemon_set("kube-system", **named).items
-    has_range = rig.site.network.load_balancer_range and not proxies
-    if has_range and not service_addresses(cluster)[1]:
+    if _gets_address(rig, cluster) and not service_addresses(cluster)[1]:
         return "the Service has no address in the node subnet"
     return ""
 
