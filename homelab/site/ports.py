@@ -174,8 +174,7 @@ def _node(site: Site) -> Iterator[Port]:
     yield _port("tcp", 10250, "nodes pods", "kubelet", "logs, exec, metrics")
     yield _port("tcp", 10248, "local", "kubelet", "health")
     # Node ports are translated before the input chain, so the firewall closes them in prerouting.
-    sources = "nodes" if site.kubernetes.kube_proxy else "nodes pods"
-    sources += " subnet" if node_ports_on_wire(site) else ""
+    sources = "nodes pods subnet" if node_ports_on_wire(site) else "nodes pods"
     yield _port("tcp", NODE_PORTS, sources, "node ports", "for balancers, which forward to them")
     yield _port("udp", NODE_PORTS, sources, "node ports", "the same for UDP")
 

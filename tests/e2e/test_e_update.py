@@ -89,8 +89,8 @@ def update(rig, released):
 def test_files_are_written_without_a_trial_or_a_turn(rig, update):
     made, _, _ = update
     assert {machine for step, machine in made if step.startswith("Update:")} == set(rig.nodes)
-    # HAProxy's checks are not those of the release, so it is reloaded.
-    loud = ("Rolling:", "Network:", "Balancers: keepalived", "Runtime:", "Host: firewall")
+    # HAProxy's checks and the node ports of the firewall differ from the release: both reload.
+    loud = ("Rolling:", "Network:", "Balancers: keepalived", "Runtime:")
     assert [step for step, _ in made if step.startswith(loud)] == []
 
 

@@ -46,9 +46,10 @@ def test_the_node_subnet_reaches_ssh_and_the_balanced_api() -> None:
     assert reach(site, "n1", "admin") == reach(site, "n1", "subnet")
 
 
-def test_pods_reach_the_api_and_the_kubelet() -> None:
+def test_pods_reach_the_api_the_kubelet_and_node_ports() -> None:
+    node_ports = ("30000-32767/tcp", "30000-32767/udp")
     site = changed(BRIDGE)
-    assert reach(site, "n1", "pods") == {"6443/tcp", "8443/tcp", "10250/tcp"}
+    assert reach(site, "n1", "pods") == {"6443/tcp", "8443/tcp", "10250/tcp", *node_ports}
     assert reach(site, "n4", "pods") == {"10250/tcp"}
 
 
@@ -60,10 +61,10 @@ def test_etcd_is_for_control_planes_only() -> None:
     assert not {"2379/tcp", "2380/tcp"} & {str(p) for p in ports(site, MACHINES[3])}
 
 
-def test_node_ports_are_for_machines_only() -> None:
+def test_node_ports_are_for_the_cluster_only() -> None:
     for port in ports(changed({}), MACHINES[3]):
         if port.service == "node ports":
-            assert port.sources == {"nodes"}
+            assert port.sources == {"nodes", "pods"}
 
 
 @pytest.mark.parametrize(
