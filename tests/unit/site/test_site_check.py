@@ -93,7 +93,7 @@ def test_the_next_command_can_be_copied() -> None:
 @pytest.mark.parametrize(
     ("site", "sources"),
     [
-        (example(), "the machines"),
+        (example(), "the machines, pods"),
         (changed({"kubernetes.kube_proxy": False}), "the machines, pods"),
         (
             changed(

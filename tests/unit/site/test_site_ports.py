@@ -50,7 +50,7 @@ def test_pods_reach_the_api_the_kubelet_and_node_ports() -> None:
     node_ports = ("30000-32767/tcp", "30000-32767/udp")
     site = changed(BRIDGE)
     assert reach(site, "n1", "pods") == {"6443/tcp", "8443/tcp", "10250/tcp", *node_ports}
-    assert reach(site, "n4", "pods") == {"10250/tcp"}
+    assert reach(site, "n4", "pods") == {"10250/tcp", *node_ports}
 
 
 def test_etcd_is_for_control_planes_only() -> None:
