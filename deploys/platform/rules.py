@@ -20,7 +20,7 @@ RULES = {
                                 "namespaceSelector of {subject}, or accept it"),
     "service.shadows": Rule("add-ons", C, "nodes can no longer reach the real owner of this "
                             "address", "kubectl -n {namespace} delete service {name}"),
-    "service.node-port": Rule("add-ons", M, "the firewall lets every machine of the subnet connect "
+    "service.node-port": Rule("add-ons", M, "nodes, pods and in some sites the subnet can connect "
                               "to this port", "kubectl -n {namespace} patch service {name} "
                               "-p '{{\"spec\":{{\"type\":\"ClusterIP\"}}}}', or accept it"),
     "pod.privileged": Rule("add-ons", M, "whoever controls the pod can take over its machine or a "
