@@ -123,11 +123,11 @@ def test_a_dmz_host_that_is_no_node_uses_the_node_ports_of_others() -> None:
 @pytest.mark.parametrize(
     ("site", "sources"),
     [
-        (kubernetes(cilium_only(), kube_proxy=True), {"nodes"}),
+        (kubernetes(cilium_only(), kube_proxy=True), {"nodes", "pods"}),
         (cilium_only(), {"nodes", "pods"}),
         (rack(), {"nodes", "pods", "subnet"}),
         (rack(ingress=None), {"nodes", "pods"}),
-        (lab(), {"nodes"}),
+        (lab(), {"nodes", "pods"}),
     ],
 )
 def test_the_sources_of_node_ports_in_the_port_table(site: Site, sources: set[str]) -> None:
