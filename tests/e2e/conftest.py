@@ -22,6 +22,7 @@ from homelab_tools.lab.vms.faults import Vms
 from tests.e2e.support import logs, options
 from tests.e2e.support.cluster import Cluster
 from tests.e2e.support.drift import SETTLED_S, until_clean
+from tests.e2e.support.given import require_marked
 from tests.e2e.support.health import wait_until_healthy
 from tests.e2e.support.platform import Platform, serving
 from tests.e2e.support.report import Report
@@ -61,6 +62,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "long: runs with --all only")
     config.addinivalue_line("markers", "on_vms: also where the machines are VMs")
     config.addinivalue_line("markers", "only_vms: not on containers")
+    config.addinivalue_line("markers", "given: needs files of HOMELAB_FILES")
     config.pluginmanager.register(logs)
     config.pluginmanager.register(Steal())
     # Other packages (kubernetes, websocket) leave sockets to the garbage collector, which causes
@@ -124,6 +126,7 @@ def installed(request: pytest.FixtureRequest) -> Iterator[Installation | None]:
 @pytest.fixture(scope="session")
 def rig(request: pytest.FixtureRequest, installed, record_testsuite_property) -> Iterator[Rig]:
     """The lab: a new one, or the one of --lab."""
+    require_marked(request.session.items)
     option = request.config.getoption
     attached = option("--lab")
     folder = REPO / ".homelab" / (attached or FRESH) / time.strftime("e2e-%Y%m%d-%H%M%S")
