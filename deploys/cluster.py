@@ -11,6 +11,7 @@ import pyinfra
 from deploys.access import phases as access
 from deploys.backup import phases as backup
 from deploys.balancer import phases as balancer
+from deploys.calico import phases as calico
 from deploys.certificates import phases as certificates
 from deploys.cilium import phases as cilium
 from deploys.health import phases as health
@@ -31,6 +32,7 @@ PHASES = (
     storage.check,
     backup.check,
     kubeadm.check,
+    calico.check,
     host.begin,
     backup.begin_restore,
     update.rewrite_files,
@@ -52,12 +54,15 @@ PHASES = (
     upgrade.load_images,
     networking.change_after_repairs,
     cilium.migrate_one_by_one,
+    calico.remove,
+    cilium.replace_kube_proxy,
     backup.read_and_wipe,
     backup.block_missing_volumes,
     kubeadm.start_first_control_plane,
     kubeadm.join_control_planes,
     kubeadm.join_workers,
     cilium.install,
+    calico.install,
     health.verify,
     access.save_kubeconfigs,
     unattended.install,

@@ -8,6 +8,7 @@ CERTS = "/etc/containerd/certs.d"
 CRIO_REGISTRIES = "/etc/containers/registries.conf.d"
 CNI_BIN = "/opt/cni/bin"
 CNI_CONF = "/etc/cni/net.d"
+CALICO_CONFLIST = f"{CNI_CONF}/10-calico.conflist"
 BRIDGE_CONFLIST = f"{CNI_CONF}/10-homelab.conflist"
 RESTIC = "/usr/local/lib/homelab/restic"  # restic with the site's repository, password and SSH key
 KERNEL_MODULES = ("overlay", "br_netfilter", "nf_conntrack")

@@ -19,7 +19,7 @@ from rich.table import Table
 from deploys.backup import credentials
 from deploys.backup.programs import Failure
 from homelab import versions
-from homelab.artefacts import table
+from homelab.artefacts import calico, table
 from homelab.artefacts.errors import ArtefactError
 from homelab.artefacts.manifest import EMPTY
 from homelab.documents.text import dump_yaml, merge_tables
@@ -245,7 +245,8 @@ def _pod_network(site: Site) -> str:
         "WireGuard": derived.has_wireguard(site),
         f"mesh with {', '.join(peer.name for peer in site.peers)}": site.peers,
     }
-    return ", ".join([_version(site, cni), proxy, *(name for name in parts if parts[name])])
+    network = f"calico {calico.VERSION}" if kubernetes.cni == "calico" else _version(site, cni)
+    return ", ".join([network, proxy, *(name for name in parts if parts[name])])
 
 
 def _node_port_sources(site: Site) -> str:

@@ -107,5 +107,5 @@ def rehearse() -> Parser:
     parser.add_argument("--kubernetes", required=True, metavar="VERSION", help="for example 1.37.2")
     parser.add_argument("--keep", action="store_true", help="keep the lab after a success, too")
     text = "use another pod network than the site; bridge builds in half the time"
-    parser.add_argument("--cni", choices=("cilium", "bridge"), help=text)
+    parser.add_argument("--cni", choices=("cilium", "calico", "bridge"), help=text)
     return parser

@@ -11,7 +11,9 @@ from homelab import shell
 from homelab.documents.kept import WAY_BACK
 from operations.step import step_script
 
+WIPE_CALICO = shell.script("operations/wipe_calico.sh")
 WIPE = shell.script("operations/wipe.sh", claim=CLAIM, tokens=TOKENS, way_back=WAY_BACK)
+WIPE += WIPE_CALICO
 
 # No finished member any more: after a kill, the next run does not mistake the rest for a cluster.
 BEGIN = f'[ ! -e {CLAIM} ] || sed -i \'s/"member"/"joining"/\' {CLAIM}'

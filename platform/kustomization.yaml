@@ -14,6 +14,8 @@ resources:
   #- valkey/application.yaml
   #- cloudnative-pg/application.yaml
   #- login/application.yaml
+  #- vcluster/application.yaml  # a cluster for a friend
+  #- kubevirt/application.yaml  # virtual machines
   #- grafana/application.yaml  # AGPL; not run
   #- pyroscope/application.yaml  # AGPL; not run
   #- k6/application.yaml  # AGPL; not run

@@ -24,6 +24,10 @@ def migrate_one_by_one(run: Run, machine: Machine) -> None:
         stage.note_stage(name=f"Stage: traffic with Cilium on {target.name}")
         if machine == run.anchor:
             migration.accept_pods(run, target)
+
+
+@phase("Change to Cilium")
+def replace_kube_proxy(run: Run, machine: Machine) -> None:
     for target in host.loop(migration.with_kube_proxy(run)):
         stage.note_stage(name=f"Stage: Cilium replaces kube-proxy on {target.name}")
         if machine == target:

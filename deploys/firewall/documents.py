@@ -100,7 +100,23 @@ def ruleset(site: Site, machine: Machine) -> str:
 {_node_port_rules(table)}	}}
 """
     accepted = f"{_proxy_rule(site)}{_dhcp_rule(machine)}{allowed}"
-    return _table(site, machine, known, accepted, node_ports)
+    return _table(site, machine, known, accepted, node_ports + _beside_calico(site))
+
+
+def _beside_calico(site: Site) -> str:
+    """Cilium's pods keep their addresses towards Calico's, whose policies select them by these.
+
+    Without conntrack there is no NAT. An exception from NAT would not do: the answers come through
+    Cilium's tunnel and miss conntrack, and kube-proxy drops what conntrack then finds invalid.
+    """
+    if derived.old_cni(site) != "calico":
+        return ""
+    return f"""
+	chain beside_calico {{
+		type filter hook prerouting priority raw; policy accept;
+		iifname "lxc*" ip daddr {site.network.old_pod_cidr} notrack
+	}}
+"""
 
 
 def closed_ruleset(site: Site, machine: Machine) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from deploys.access import drift as access
 from deploys.backup import drift as backup
 from deploys.balancer import drift as balancer
+from deploys.calico import drift as calico
 from deploys.certificates import drift as certificates
 from deploys.cilium import drift as cilium
 from deploys.firewall import drift as firewall
@@ -25,6 +26,7 @@ SUBJECTS = (
     runtime,
     kubeadm,
     cilium,
+    calico,
     certificates,
     backup,
     notify,

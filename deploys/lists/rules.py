@@ -5,6 +5,7 @@ from __future__ import annotations
 from deploys.access import rules as access
 from deploys.backup import rules as backup
 from deploys.balancer import rules as balancer
+from deploys.calico import rules as calico
 from deploys.certificates import rules as certificates
 from deploys.cilium import rules as cilium
 from deploys.firewall import rules as firewall
@@ -28,6 +29,7 @@ SUBJECTS = (
     runtime,
     kubeadm,
     cilium,
+    calico,
     upgrade,
     certificates,
     backup,

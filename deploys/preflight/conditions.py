@@ -18,11 +18,12 @@ from deploys.preflight.comparisons import (
     virtual_ip,
 )
 from deploys.preflight.network import name_servers, other_networks
-from deploys.preflight.pod_network import pod_network
+from deploys.preflight.pod_network import old_network, pod_network
 from deploys.preflight.software import firewalls, next_boot, rivals, services
 from deploys.preflight.sources import package_database, package_sources
 from deploys.preflight.upgrade import apis, etcd, kubernetes
 from deploys.preflight.view import Condition, Problem, View
+from deploys.preflight.vms import virtual_machines
 from facts.preflight.cilium_needs import ALWAYS, needs
 from facts.preflight.survey import Survey
 from homelab.site import derived
@@ -41,7 +42,7 @@ NEW_IMAGES_KIB = 1024 * 1024
 # Processes of a cluster member that may use its ports; ``ss`` shows 15 characters of their names.
 OWN = {"kube-apiserver", "etcd", "haproxy", "kubelet", "kube-proxy", "kube-scheduler",
        "kube-controller", "cilium-agent", "cilium-envoy", "cilium-operator",
-       "ceph-mon", "ceph-mgr", "ceph-exporter"}  # fmt: skip
+       "ceph-mon", "ceph-mgr", "ceph-exporter", "calico-node"}  # fmt: skip
 # How to free a port. Two processes hold ports for others, and must not be stopped themselves.
 FREE = "Stop that process, or change its port (sudo ss -ltnp 'sport = :{port}')."
 FREE_BY_HOLDER = {
@@ -120,7 +121,7 @@ def disk_space(view: View) -> Iterator[Problem]:
         need["/var/lib/etcd"] = ETCD_KIB
     if view.survey.membership(view.site.name) == "ours":
         need = dict.fromkeys(need, 64 * 1024)  # its images and data are already on the disk
-        changes_network = view.survey.bridge and view.site.kubernetes.cni == "cilium"
+        changes_network = old_network(view.site, view.survey)
         if changes_network or view.survey.kubernetes - {view.site.kubernetes.version}:
             need[images] = NEW_IMAGES_KIB
     for path, minimum in need.items():
@@ -205,7 +206,7 @@ CONDITIONS: tuple[Condition, ...] = (
     privileges, debian, cgroups, size, disk_space, disk_speed, swap, shared_kernel, identity, clock,
     own_address, nics, listeners, cluster, runtime, encryption, changes, pod_network,
     kubernetes, apis, etcd, virtual_ip, cilium_kernel, firewalls, rivals, services, next_boot,
-    name_servers, other_networks, package_database, package_sources,
+    name_servers, other_networks, package_database, package_sources, virtual_machines,
 )  # fmt: skip
 
 

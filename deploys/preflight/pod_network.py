@@ -5,36 +5,52 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from deploys.preflight.view import Problem, View
+from facts.preflight.survey import Survey
 from homelab.site import derived
+from homelab.site.model import Site
 
 GUIDE = "docs/migrate-to-cilium.md"
+OLD = ("bridge", "calico")
+
+
+def old_network(site: Site, survey: Survey) -> str:
+    """The pod network that Cilium has yet to replace on this member; "" if there is none."""
+    if site.kubernetes.cni != "cilium":
+        return ""
+    return "bridge" if survey.bridge else "calico" if survey.calico == "pods" else ""
 
 
 def replaces(view: View, name: str, applied: str) -> bool:
     """Whether the deploy replaces the applied value of a fixed setting, node by node."""
-    has_old = view.survey.made_with.get("kubernetes.cni") == "bridge"
+    has_old = view.survey.made_with.get("kubernetes.cni") in OLD
     old = view.site.network.old_pod_cidr
     return {
         "podSubnet": has_old and old == applied,
-        "kubernetes.cni": applied == "bridge" and old is not None,
+        "kubernetes.cni": applied in OLD and old is not None,
         "kubernetes.kube_proxy": applied == "True",
     }.get(name, False)
 
 
 def pod_network(view: View) -> Iterator[Problem]:
-    """While pods use ``bridge``, a site with Cilium must declare their range: else the firewall and
+    """While pods use the old network, a site with Cilium must declare it: else the firewall and
     the routes would cut them off."""
     site, survey = view.site, view.survey
     old, found = site.network.old_pod_cidr, survey.bridge
     if site.kubernetes.cni != "cilium" or survey.membership(site.name) != "ours":
         return
-    if found and old is None:
-        value = f'the CNI "bridge" connects its pods ({found}), the site says Cilium'
+    uses = old_network(site, survey)
+    remains = any(one.bridge or one.calico for one in view.all.values())
+    if uses and uses != site.network.old_cni:
+        value = f'the CNI "{uses}" connects its pods, the site says Cilium'
+        fix = f'Declare network.old_cni="{uses}", and their range as network.old_pod_cidr: {GUIDE}.'
+        yield view.problem("pod network", value, fix)
+    elif uses and old is None:
+        value = f'the CNI "{uses}" connects its pods{found and f" ({found})"}, the site says Cilium'
         fix = f"Declare the range of these pods as network.old_pod_cidr: {GUIDE}."
         yield view.problem("pod network", value, fix)
     elif found and found != derived.pod_subnet(site, view.machine):
         value = f"its pods have {found}, which does not follow from network.old_pod_cidr, {old}"
         yield view.problem("pod network", value, "Declare the range with which they were made.")
-    elif old and view.machine == site.machines[0] and not any(s.bridge for s in view.all.values()):
+    elif old and view.machine == site.machines[0] and not remains:
         value = f"no pod uses network.old_pod_cidr, {old}, any more"
         yield view.problem("pod network", value, "Remove it from the inventory.", fatal=False)

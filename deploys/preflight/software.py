@@ -15,6 +15,7 @@ from deploys.host.documents import MODULES, SWAP_UNITS, SYSCTL_CONF, sysctls
 from deploys.preflight.view import Problem, View, comment_out
 from deploys.runtime.documents.cni_bridge import CONFLIST
 from homelab.documents.traits import Traits
+from homelab.paths import CALICO_CONFLIST
 from homelab.site import derived
 
 FIREWALLS = ("ferm", "firewalld", "shorewall", "ufw")
@@ -92,8 +93,9 @@ def rivals(view: View) -> Iterator[Problem]:
                            view.fix("Move them elsewhere.", f"snap remove {shlex.quote(name)}"),
                            view.is_new)
     # The runtime takes the first file by name. Cilium moves the others away by itself.
-    if view.site.kubernetes.cni == "bridge" and survey.membership(view.site.name) == "none":
-        for file in (file for file in survey.cni if file < CONFLIST):
+    own = {"bridge": CONFLIST, "calico": CALICO_CONFLIST}.get(view.site.kubernetes.cni)
+    if own and survey.membership(view.site.name) == "none":
+        for file in (file for file in survey.cni if file < own):
             yield view.problem("another pod network", f"pods would use {file}",
                                view.fix("Put it aside.", _put_aside(file)))
 

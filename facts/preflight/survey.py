@@ -128,6 +128,9 @@ class Survey:
     asked: float = 0.0
     answered: float = 0.0
     used_macs: list[str] = field(default_factory=list)  # of all interfaces, also bonds and bridges
+    calico: str = ""  # "pods" if it connects this machine's pods; "routes" once Cilium does
+    vms_lack: list[str] = field(default_factory=list)  # "processor", or paths of devices
+    has_kubevirt: bool = False  # its node agent has run since the boot
     # from sources.sh
     half_installed: dict[str, str] = field(default_factory=dict)  # package -> dpkg's letter
     apt: dict[str, str] = field(default_factory=dict)  # "missing", "update", … -> what apt said
@@ -218,7 +221,7 @@ def _set_field(survey: Survey, tag: str, rest: str) -> None:
             survey.os, survey.os_version = words[0], words[1]
         case "@kernel":
             survey.arch, survey.kernel = words[0], words[1]
-        case "@cgroup" | "@virt" | "@hostname" | "@ca" | "@bridge" | "@restoring":
+        case "@cgroup" | "@virt" | "@hostname" | "@ca" | "@bridge" | "@calico" | "@restoring":
             setattr(survey, tag[1:], rest)
         case "@machine-id" | "@product-uuid" | "@etcd-initial" | "@vip-held-by":
             setattr(survey, tag[1:].replace("-", "_"), rest)
@@ -241,7 +244,7 @@ def _set_field(survey: Survey, tag: str, rest: str) -> None:
             getattr(survey, tag[1:]).append(rest)
         case "@idle" | "@masked" | "@cni" | "@drops":
             getattr(survey, tag[1:]).append(rest)
-        case "@swaps-at-boot" | "@at-boot" | "@kernel-lacks" | "@writes-dns":
+        case "@swaps-at-boot" | "@at-boot" | "@kernel-lacks" | "@vms-lack" | "@writes-dns":
             getattr(survey, tag[1:].replace("-", "_")).append(rest)
         case "@source" | "@snap":
             getattr(survey, f"{tag[1:]}s").append(rest)
@@ -288,7 +291,7 @@ def _set_field(survey: Survey, tag: str, rest: str) -> None:
             survey.packages[words[0]] = words[1]
         case "@disk":
             survey.disk_p99_ms = float(rest) if rest else None
-        case "@balances" | "@stands-aside" | "@kube-proxy" | "@has-our-network":
+        case "@balances" | "@stands-aside" | "@kube-proxy" | "@has-our-network" | "@has-kubevirt":
             setattr(survey, tag[1:].replace("-", "_"), True)
         case "@sysctl":
             survey.sysctls[words[0]] = " ".join(words[1:])

@@ -83,6 +83,11 @@ keys="$keys|api\.vip|kubernetes\.cni|kubernetes\.kube_proxy|kubernetes\.coredns|
 [ ! -r $made ] || sed -nE "s/^[# ]*($keys): */@made-with \1 /p" $made
 # Both stay until the machine's turn, when Cilium replaces them (deploys/cilium/steps/migration.py).
 [ ! -r "$conflist" ] || sed -n 's/.*"subnet": "\(.*\)".*/@bridge \1/p' "$conflist"
+if [ -e /var/lib/calico ] && [ -e /etc/cni/net.d/05-cilium.conflist ]; then
+	echo '@calico routes'
+elif [ -e /var/lib/calico ] && [ -e /etc/cni/net.d/10-calico.conflist ]; then
+	echo '@calico pods'
+fi
 ! nft list chain ip nat KUBE-SERVICES >/dev/null 2>&1 || echo '@kube-proxy'
 # kubelet's version is that of its process, because a killed upgrade may have replaced only the file.
 sed -n 's#^ *image: .*/\(kube-[a-z-]*\|etcd\):v*\([0-9.]*\).*#@runs \1 \2#p' \

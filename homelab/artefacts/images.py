@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from contextlib import suppress
 
-from homelab.artefacts import location, starter
+from homelab.artefacts import calico, location, starter
 from homelab.artefacts.artefact import Artefact
 from homelab.artefacts.errors import ArtefactError
 from homelab.artefacts.manifest import EMPTY, Manifest
@@ -55,6 +55,8 @@ def needed_images(site: Site, manifest: Manifest | None = None) -> tuple[Artefac
         more += (MESH,) if derived.has_peers(site) else ()
         more += (ENVOY,) if site.kubernetes.envoy else ()
         found += [locked_image(site, name) for name in (*CILIUMS, *more)]
+    if site.kubernetes.cni == "calico":
+        found += map(image, calico.IMAGES)
     if HEALTH in site.lock.images:  # a bundle of 222942a lacks it: the machines pull it
         found.append(locked_image(site, HEALTH))
     if site.platform:

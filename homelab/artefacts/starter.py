@@ -20,6 +20,7 @@ FOLDER = installation.FILES / "platform"
 ARGO_CD = FOLDER / "argo-cd"
 AGPL = ("grafana", "k6", "pyroscope")  # folders whose images no bundle and no lab gets
 CEPH = "ceph"  # its images are only for a site with data disks; no lab can build them
+UNBUNDLED = (CEPH, "kubevirt", "vcluster")  # switched off, large, and without a lab's recipe
 # Of folders that are switched off. A bundle without them stays complete.
 OPTIONAL = ("quay.io/prometheus/alertmanager", "quay.io/thanos/thanos")
 URL = re.compile(r"(?<=  - )https://\S+")
@@ -38,8 +39,10 @@ def url() -> str:
 
 
 def urls() -> tuple[str, ...]:
-    """The URLs of the applications' manifests, without Rook's."""
-    files = [f for f in sorted(FOLDER.glob("*/kustomization.yaml")) if f.parent.name != CEPH]
+    """The URLs of the applications' manifests, without those of UNBUNDLED."""
+    files = [
+        f for f in sorted(FOLDER.glob("*/kustomization.yaml")) if f.parent.name not in UNBUNDLED
+    ]
     return tuple(found for file in files for found in URL.findall(file.read_text(encoding="utf-8")))
 
 
@@ -80,7 +83,7 @@ def images_of_argo_cd() -> tuple[str, str]:
 def images_of_others() -> tuple[str, ...]:
     """Names and tags of the other applications' images."""
     files = FOLDER.rglob("*.yaml")
-    return _images(f for f in files if f.relative_to(FOLDER).parts[0] not in (*AGPL, CEPH))
+    return _images(f for f in files if f.relative_to(FOLDER).parts[0] not in (*AGPL, *UNBUNDLED))
 
 
 def images_of_ceph() -> tuple[str, ...]:

@@ -23,7 +23,7 @@ built from source, as ``lab.homelab/<artefact>/<version>/<file>``; :func:`needed
 from __future__ import annotations
 
 from homelab import paths
-from homelab.artefacts import location, starter
+from homelab.artefacts import calico, location, starter
 from homelab.artefacts.artefact import Artefact, Install, Kind
 from homelab.artefacts.errors import ArtefactError
 from homelab.artefacts.images import needed_images
@@ -60,6 +60,8 @@ def needed(site: Site, machine: Machine, manifest: Manifest | None = None) -> tu
 
 def needed_on_controller(site: Site, manifest: Manifest | None = None) -> tuple[Artefact, ...]:
     """The artefacts that the controller uses, installed below the site's output folder."""
+    if site.kubernetes.cni == "calico":
+        return (calico.MANIFESTS,)
     if site.kubernetes.cni != "cilium":
         return ()
     return _prefer_built_files(site, [_helm(site.lock), _cilium_chart(site.lock)], manifest)

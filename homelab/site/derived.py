@@ -149,14 +149,24 @@ def host_part(site: Site, item: Machine) -> int:
 
 
 def pod_ranges(site: Site) -> tuple[str, ...]:
-    """The networks of all pods: two while Cilium replaces the CNI ``bridge``."""
+    """The networks of all pods: two while Cilium replaces another pod network."""
     new, old = site.network.pod_cidr, site.network.old_pod_cidr
     return (new, old) if old else (new,)
 
 
 def has_bridge(site: Site) -> bool:
     """Whether the CNI ``bridge`` connects pods, on all nodes or on those that are left."""
-    return site.kubernetes.cni == "bridge" or site.network.old_pod_cidr is not None
+    return "bridge" in (site.kubernetes.cni, old_cni(site))
+
+
+def has_calico(site: Site) -> bool:
+    """The same for Calico."""
+    return "calico" in (site.kubernetes.cni, old_cni(site))
+
+
+def old_cni(site: Site) -> str | None:
+    """The pod network that Cilium replaces."""
+    return None if site.network.old_pod_cidr is None else site.network.old_cni
 
 
 def pod_subnet(site: Site, item: Machine) -> str:

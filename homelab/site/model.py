@@ -122,9 +122,10 @@ class Network(Declared):
     mtu: int = 1500  # of the node subnet
     bonds: tuple[Bond, ...] = (Bond(),)  # the options of each bond that a Nic names
     pod_cidr: str = "10.244.0.0/16"  # addresses of pods, a /24 for each node
-    # while Cilium replaces the pod network "bridge": the range of the pods that still use "bridge",
+    # while Cilium replaces another pod network: the range of the pods that still use that one,
     # docs/migrate-to-cilium.md
     old_pod_cidr: str | None = None
+    old_cni: Literal["bridge", "calico"] = "bridge"  # the pod network of old_pod_cidr
     service_cidr: str = "10.96.0.0/16"  # addresses of Services
     # in the node subnet: "192.168.0.200-192.168.0.239", for Services of type LoadBalancer
     load_balancer_range: str | None = None
@@ -216,8 +217,8 @@ class Kubernetes(Declared):
 
     version: str  # "1.36.8"; supported ones: docs/inventory.md
     runtime: Literal["containerd", "cri-o"] = "containerd"  # of containers
-    # the pod network; "bridge" needs no images, and ignores NetworkPolicies
-    cni: Literal["cilium", "bridge"] = "cilium"
+    # the pod network; "bridge" needs no images, and ignores NetworkPolicies; docs/calico.md
+    cni: Literal["cilium", "calico", "bridge"] = "cilium"
     kube_proxy: bool = True  # False: Cilium replaces it
     hubble: bool = False  # Cilium's view of the connections between pods
     hubble_ui: bool = True  # with hubble: also its web page

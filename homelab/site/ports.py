@@ -15,6 +15,7 @@ from homelab.site import derived
 from homelab.site.model import Machine, OpenPort, Site
 
 VXLAN, WIREGUARD = 8472, 51871  # of Cilium
+CALICO_VXLAN = 4789
 CILIUM_HEALTH = 9879  # of its agent
 MESH_PORT, MESH_NODE_PORT = 8379, 32379  # of the mesh's API server: on the VIP, and behind it
 PROXY_HEALTH = 10256  # of kube-proxy, or of Cilium in its place
@@ -213,6 +214,9 @@ def _pod_network(site: Site) -> Iterator[Port]:
         yield _port("tcp", 9890, "local", "cilium", "gops, for debugging")
         yield _port("tcp", 9234, "local", "cilium-operator", "health, on two of the nodes")
         yield _port("tcp", 9891, "local", "cilium-operator", "gops, on two of the nodes")
+    if derived.has_calico(site):
+        yield _port("udp", CALICO_VXLAN, "nodes", "calico-node", "VXLAN between pods")
+        yield _port("tcp", 9099, "local", "calico-node", "health")
     if site.kubernetes.hubble:
         yield _port("tcp", 4244, f"{nodes} {pods}", "cilium", "Hubble, for its relay")
 

@@ -3,7 +3,7 @@
 from pathlib import Path
 from typing import Literal
 
-from homelab.artefacts import manifest, table
+from homelab.artefacts import calico, manifest, table
 from homelab.site.lock import OF_BUNDLE, read
 from homelab.site.model import Lock, Site
 from homelab_tools.lab.paths import Paths, state_root
@@ -31,6 +31,13 @@ def without_cilium(lock: Lock) -> Lock:
         versions={name: one for name, one in lock.versions.items() if name not in FOR_CILIUM},
         files={path: sha256 for path, sha256 in lock.files.items() if path not in gone},
     )
+
+
+def cni_of(folder: Path, lock: Lock | None) -> Literal["cilium", "calico", "bridge"]:
+    """The pod network of a lab with this bundle."""
+    if lock and "cilium" in lock.versions:
+        return "cilium"
+    return "calico" if (folder / calico.MANIFESTS.path).exists() else "bridge"
 
 
 def crio_files(folder: Path) -> list[str]:

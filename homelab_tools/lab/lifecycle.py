@@ -13,6 +13,7 @@ from homelab.site.lock import require_lock
 from homelab_tools.lab import (
     bundles,
     cache,
+    calico,
     create_containers,
     crio,
     debian,
@@ -83,18 +84,17 @@ def stack(
         say(f"the lab keeps its runtime {kept!r}; the site has {site.kubernetes.runtime!r}")
     kubernetes = site.kubernetes.replace(runtime=kept or runtime or site.kubernetes.runtime)
     if present and not cni:
-        lock = bundles.lock_of(present)
-        cni = "cilium" if lock and "cilium" in lock.versions else "bridge"
+        cni = bundles.cni_of(present, bundles.lock_of(present))
     chosen = Stack(kubernetes, site.lock, present=present)
     if not like and not cni and (minutes := build_of_cilium(chosen)):
         say(f'the pod network is "bridge": Cilium takes {minutes} minutes more to build, once; '
             f"with it: {hint('lab', 'down')}, then {hint('lab', '--cni', 'cilium')}")  # fmt: skip
         cni = "bridge"
-    return _with_bridge(chosen) if cni == "bridge" else chosen
+    return _without_cilium(chosen, cni) if cni in ("bridge", "calico") else chosen
 
 
-def _with_bridge(wanted: Stack) -> Stack:
-    small = wanted.kubernetes.replace(cni="bridge", kube_proxy=True, hubble=False, wireguard=False)
+def _without_cilium(wanted: Stack, cni: str) -> Stack:
+    small = wanted.kubernetes.replace(cni=cni, kube_proxy=True, hubble=False, wireguard=False)
     return replace(wanted, kubernetes=small)
 
 
@@ -104,7 +104,7 @@ def build_of_cilium(wanted: Stack) -> int:
     if wanted.kubernetes.cni != "cilium":
         return 0
     wanted = crio.with_containerd(wanted)
-    more = recipes.forecast(wanted) - recipes.forecast(_with_bridge(wanted))
+    more = recipes.forecast(wanted) - recipes.forecast(_without_cilium(wanted, "bridge"))
     return math.ceil(more / 60)
 
 
@@ -126,6 +126,8 @@ def artefacts(
     if wanted.kubernetes.runtime == "cri-o":  # first, so that no build is in vain
         release = crio.release(wanted, files or given.find())
         wanted, packages = crio.with_containerd(wanted), (*packages, *crio.PACKAGES)
+    added = calico.to_add(wanted, files or given.find())
+    wanted = calico.without(wanted) if added else wanted
     apt = debian.Apt()
     machines = apt if suite == apt.suite else debian.Apt(suite)
     missing = not root.cached_folder(machines, kind, packages).is_dir()
@@ -135,9 +137,10 @@ def artefacts(
     with ThreadPoolExecutor() as pool:  # one needs the CPU, the other network and disk
         bundle = pool.submit(recipes.bundle, apt, wanted)
         bare = pool.submit(root.bare, machines, kind, packages)
+    made = calico.add(bundle.result(), added) if added else bundle.result()
     if release:
-        return crio.add(bundle.result(), release, containers=kind != VM_BASE), bare.result()
-    return bundle.result(), bare.result()
+        return crio.add(made, release, containers=kind != VM_BASE), bare.result()
+    return made, bare.result()
 
 
 def up(

@@ -23,7 +23,8 @@ def refuse_clusters_own(files: Given, bundle: Path) -> None:
     own = [f"bin/{name}" for name in files.programs if name in INSTALLED]
     for image in files.images:
         name, _, tag = image.name.rpartition(":")
-        if held.get(images.file(name, tag)):
+        entry = held.get(images.file(name, tag))
+        if entry and entry.sha256 != sha256(image.archive):  # Calico's come from this folder
             own.append(f"{image.name} in images/{image.archive.name}")
     if own:
         why = f"the deploy installs its own {', '.join(own)}"

@@ -44,7 +44,9 @@ def _options(size: bool = False) -> Parser:
         text = "containers (docker, the default) or VMs (libvirt)"
         shared.add_argument("--provider", choices=plan.PROVIDERS, default=none, help=text)
         text = "use another pod network than the site; bridge builds in half the time"
-        shared.add_argument("--cni", choices=("cilium", "bridge"), default=none, help=text)
+        shared.add_argument(
+            "--cni", choices=("cilium", "calico", "bridge"), default=none, help=text
+        )
         text = "use another container runtime than the site"
         shared.add_argument("--runtime", choices=("containerd", "cri-o"), default=none, help=text)
         shared.add_argument("--files", metavar="FOLDER", default=none, help=FILES)

@@ -173,7 +173,8 @@ def set_name(site: Site, lab: Lab) -> Site:
 
 def set_machines(site: Site, lab: Lab) -> Site:
     """`machines` have other addresses, SSH settings and NICs: a container has one NIC and no bond,
-    a VM has a bond of three. Names, roles, labels and taints are the same."""
+    a VM has a bond of three. Names, roles, labels and taints are the same. They have no
+    `data_disks`."""
     machine_of = {one.name: one for one in lab.machines}
 
     def adapt(machine: Machine) -> Machine:
@@ -187,6 +188,7 @@ def set_machines(site: Site, lab: Lab) -> Site:
             ssh_host_key="ignore",  # new machines have new keys, and no attacker is in the lab
             network="networkd" if lab.vms else "foreign",
             nics=tuple(Nic(mac=mac, speed_mbps=1000) for mac in one.leg_macs) if lab.vms else (),
+            data_disks=(),
         )
 
     return site.replace(machines=tuple(adapt(machine) for machine in site.machines))
@@ -244,13 +246,13 @@ def relax_disks(site: Site, lab: Lab) -> Site:
 
 def set_artefacts(site: Site, lab: Lab) -> Site:
     """`artefacts` come from the lab's bundle, which may have other versions (`kubernetes.version`,
-    too). If it has no Cilium, `kubernetes.cni` is "bridge", and there is no
+    too). If it has no Cilium, `kubernetes.cni` is "calico" or "bridge", and there is no
     `network.load_balancer_range`."""
     kubernetes = site.kubernetes.replace(version=lab.lock.kubernetes, image_repository=None)
     network = site.network
-    if "cilium" not in lab.lock.versions:
+    if (cni := bundles.cni_of(Path(lab.bundle), lab.lock)) != "cilium":
         kubernetes = kubernetes.replace(
-            cni="bridge", kube_proxy=True, hubble=False, wireguard=False, cilium_values=NOTHING
+            cni=cni, kube_proxy=True, hubble=False, wireguard=False, cilium_values=NOTHING
         )
         network = network.replace(load_balancer_range=None, dhcp_range=None)
     artefacts = Artefacts(source="bundle", base=lab.bundle)

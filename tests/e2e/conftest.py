@@ -15,7 +15,7 @@ from typing import Literal
 
 import pytest
 
-from homelab_tools.lab import LabError, crio, debian, footprint, given, lifecycle, plan
+from homelab_tools.lab import LabError, calico, crio, debian, footprint, given, lifecycle, plan
 from homelab_tools.lab.paths import REPO
 from homelab_tools.lab.provider import PROVIDERS, open_lab
 from homelab_tools.lab.vms.faults import Vms
@@ -45,7 +45,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     )
     group.addoption(
         "--cni",
-        choices=("cilium", "built-cilium", "bridge"),
+        choices=("cilium", "built-cilium", "calico", "bridge"),
         help="the fresh lab's pod network; default: the rack's, unless it would have to be built. "
         "built-cilium: skip all tests if it would have to be built",
     )
@@ -94,11 +94,13 @@ def planned(config: pytest.Config) -> tuple[plan.Machine, ...]:
 
 
 def require_files(config: pytest.Config) -> None:
-    """Ends the run with one line if HOMELAB_FILES is wrong, or CRI-O can't be had."""
+    """Ends the run with one line if HOMELAB_FILES is wrong, or CRI-O or Calico can't be had."""
     try:
         files = given.find()
         if config.getoption("--runtime") == "cri-o":
             crio.release(lifecycle.stack("", "bridge", None), files)
+        if config.getoption("--cni") == "calico":
+            calico.to_add(lifecycle.stack("", "calico", None), files)
     except LabError as error:
         pytest.exit(str(error), pytest.ExitCode.USAGE_ERROR)
 
@@ -212,8 +214,8 @@ def report(request: pytest.FixtureRequest, rig: Rig) -> Report:
     folder = REPO / "docs/results" if everything else REPO / "docs/results/latest"
     if on_vms(request.config):
         return Report(rig, folder, "faults-vms", "Faults of VMs and what a client saw of them")
-    if rig.site.kubernetes.cni == "bridge":
-        return Report(rig, folder, "faults-bridge", "Faults with the pod network bridge")
+    if (cni := rig.site.kubernetes.cni) != "cilium":
+        return Report(rig, folder, f"faults-{cni}", f"Faults with the pod network {cni}")
     return Report(rig, folder)
 
 

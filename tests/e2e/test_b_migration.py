@@ -1,7 +1,7 @@
-"""Chapter 11: Cilium replaces the small pod network and kube-proxy, while clients write, read and
+"""Chapter 11: Cilium replaces ``bridge`` or Calico, and kube-proxy, while clients write, read and
 use a Service.
 
-It needs a lab that was made with ``--cni bridge``. There is no way back: the lab keeps Cilium.
+It needs a lab that was made with one of the two. There is no way back: the lab keeps Cilium.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ import pytest
 from homelab_tools.lab import lifecycle
 from homelab_tools.lab.recipes.bundle import Stack
 from homelab_tools.lab.workload import NAMESPACE
-from tests.e2e.support import workload
+from tests.e2e.support import policies, workload
 from tests.e2e.support.cluster import Cluster
 from tests.e2e.support.drift import SETTLED_S, until_clean
 from tests.e2e.support.drifts.drift import KUBECTL
@@ -34,15 +34,23 @@ LONG_S = 5400.0  # each of Cilium's agents starts three times, and compiles for 
 OLD, NEW = "10.244.0.0/16", "10.245.0.0/16"
 
 
+@pytest.fixture(scope="module")
+def old(rig: Rig) -> str:
+    return rig.site.kubernetes.cni
+
+
 @pytest.fixture(scope="module", autouse=True)
-def migrating(rig: Rig, report: Report) -> Path:
+def migrating(rig: Rig, report: Report, old: str) -> Path:
     """The site file that declares Cilium, a new range and the old one. All later runs on this lab
     use a bundle with Cilium. ``report`` comes first, because its name depends on the network."""
-    if rig.site.kubernetes.cni != "bridge":
+    if old == "cilium":
         pytest.skip("only in a lab with the small pod network: nox -s lab -- --cni bridge")
+    if old == "calico":
+        policies.create(rig)
     rig.changes["HOMELAB_BUNDLE"] = bundle_with_cilium(rig)
     assert not rig.site.kubernetes.kube_proxy
-    return changed(rig, "migrating", _network(f"pod_cidr={NEW!r}, old_pod_cidr={OLD!r}"))
+    ranges = f"pod_cidr={NEW!r}, old_pod_cidr={OLD!r}, old_cni={old!r}"
+    return changed(rig, "migrating", _network(ranges))
 
 
 def bundle_with_cilium(rig: Rig) -> str:
@@ -77,8 +85,22 @@ def test_a_site_without_the_old_range_is_refused(rig: Rig) -> None:
     assert new_pods(rig) == set()
 
 
+def test_a_policy_that_only_calico_knows_is_refused(rig: Rig, migrating: Path, old: str) -> None:
+    if old != "calico":
+        pytest.skip("only with Calico")
+    policy = """{"apiVersion": "crd.projectcalico.org/v1", "kind": "NetworkPolicy",
+        "metadata": {"name": "own", "namespace": "default"}, "spec": {"selector": "has(own)"}}"""
+    rig.root(rig.control_planes[0], f"echo '{policy}' | {KUBECTL} apply -f -")
+    refused = deploy(rig, "migration-own-policy", inventory=migrating)
+    fix = "delete -n default networkpolicies.crd.projectcalico.org/own"
+    rig.root(rig.control_planes[0], f"{KUBECTL} {fix}")
+    assert refused.returncode == 1
+    assert f"kubectl {fix}" in refused.output
+    assert "beside_calico" not in rig.root(rig.workers[0], "nft list table inet homelab")
+
+
 def test_a_killed_migration_leaves_two_networks_that_reach_each_other(
-    rig: Rig, migrating: Path
+    rig: Rig, migrating: Path, old: str
 ) -> None:
     """The check of the cluster's health connects from every node to every pod."""
     first, second = rig.workers[:2]
@@ -87,27 +109,36 @@ def test_a_killed_migration_leaves_two_networks_that_reach_each_other(
     assert running.kill_when(reached, LONG_S)
     wait_until_healthy(rig)
     assert new_pods(rig) == {first}
+    if old == "calico":
+        policies.expect(rig, unprotected=[first])
 
 
-def test_the_migration_goes_on_under_load(rig: Rig, report: Report, migrating: Path) -> None:
+def test_the_migration_goes_on_under_load(rig: Rig, report: Report, migrating: Path, old) -> None:
     def migrate(rig: Rig, victim: str) -> float:
         began = time.monotonic()
         done = Running(rig, "migration", CLUSTER, "-y", inventory=migrating).wait(LONG_S)
         assert done.returncode == 0, done.output[-3000:]
         return began
 
-    title = "Cilium replaces the pod network bridge and kube-proxy on all other machines"
+    title = f"Cilium replaces the pod network {old} and kube-proxy on all other machines"
     aims = {"vip": 1.0, "reads": 1.0, "writes": 1.0}
-    fault = Fault("migration", title, "neither", migrate, None, aims, hold=0)
+    victim = "neither" if len(rig.control_planes) > 1 else "worker"
+    fault = Fault("migration", title, victim, migrate, None, aims, hold=0)
     measured = measure(rig, fault, rig.unique("migration"))
     report.add(fault, measured)
     assert new_pods(rig) == set(rig.nodes)
     addons = rig.root(rig.control_planes[0], f"{KUBECTL} -n kube-system get daemonsets -o name")
     assert addons.split() == ["daemonset.apps/cilium"]
     for name in rig.nodes:
-        assert "KUBE-SERVICES" not in rig.root(name, "iptables-save")
+        left = rig.root(name, "iptables-save; nft list tables; ip link; ls /opt/cni/bin /var/lib")
+        assert "KUBE-SERVICES" not in left
+        assert "cali" not in left
         assert rig.root(name, "ls /etc/cni/net.d").split() == ["05-cilium.conflist"]
     assert not [verdict for verdict in measured.verdicts if verdict.faults]
+    if old == "calico":
+        policies.expect(rig)
+        kinds = "crd,clusterroles,configmaps,serviceaccounts,deployments"
+        assert "calico" not in rig.root(rig.control_planes[0], f"{KUBECTL} get {kinds} -A -o name")
 
 
 def test_a_second_run_changes_nothing(rig: Rig, migrating: Path) -> None:

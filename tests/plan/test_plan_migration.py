@@ -131,3 +131,24 @@ def test_without_the_old_range_nothing_is_changed(
         "docs/migrate-to-cilium.md."
     )
     assert ran.steps == []
+
+
+CALICO = {"x99-1": ["@calico pods", "@kube-proxy"], "x99-4": ["@calico routes"]}
+
+
+def test_calico_goes_after_the_last_node_and_before_kube_proxy(tmp_path, monkeypatch):
+    ran = plan(tmp_path, monkeypatch, CALICO, f'{OLD}, old_cni="calico"')
+    assert ran.code == 0, ran.err
+    assert [one for one in ran.changes if re.search("^Calico|, Cilium ", one[0])] == [
+        ("Cilium: x99-1, Cilium connects its pods", ["x99-1"]),
+        ("Calico: its objects are deleted", ["x99-1"]),
+        ("Calico: its rules, routes and files are deleted", ["x99-1", "x99-4"]),
+        ("kube-proxy: x99-1, Cilium replaces it", ["x99-1"]),
+    ]
+    assert "no NetworkPolicy protects Cilium's pods" in ran.err
+
+
+def test_calico_is_not_taken_for_the_bridge(tmp_path, monkeypatch):
+    ran = plan(tmp_path, monkeypatch, CALICO)
+    assert (ran.code, ran.steps) == (1, [])
+    assert 'Declare network.old_cni="calico"' in ran.errors[0]

@@ -1,7 +1,7 @@
-"""Replace the pod network ``bridge`` by Cilium in a living cluster, then kube-proxy.
+"""Replace ``bridge`` or Calico by Cilium in a living cluster, then kube-proxy.
 
 docs/migrate-to-cilium.md explains the steps. What is left to do follows from the machines: the CNI
-configuration of ``bridge``, and kube-proxy's rules in the kernel. So a killed run is continued by
+configurations, and kube-proxy's rules in the kernel. So a killed run is continued by
 the same command. What is refused: deploys/preflight/pod_network.py.
 """
 
@@ -13,6 +13,7 @@ from deploys.cilium.steps import pod_network
 from deploys.health import steps as health
 from deploys.health.documents import traffic_script
 from deploys.health.operations.health import prove_traffic
+from deploys.preflight.pod_network import old_network
 from homelab.site import derived
 from homelab.site.model import Machine
 from homelab.site.ports import CILIUM_HEALTH, PROXY_HEALTH
@@ -31,7 +32,8 @@ def with_bridge(run: Run) -> list[Machine]:
     if run.site.kubernetes.cni != "cilium":
         return []
     planes = derived.control_planes(run.site)
-    return sorted((m for m in run.members if run.surveys[m.name].bridge), key=lambda m: m in planes)
+    left = (m for m in run.members if old_network(run.site, run.surveys[m.name]))
+    return sorted(left, key=lambda m: m in planes)
 
 
 def with_rules(run: Run) -> list[Machine]:
@@ -59,8 +61,8 @@ def with_kube_proxy(run: Run) -> list[Machine]:
 
 
 def begin(run: Run) -> None:
-    """Install Cilium beside ``bridge``, and test the traffic before the first node changes. Called
-    on the anchor only."""
+    """Install Cilium beside the old network, and test the traffic before the first node changes.
+    Called on the anchor only."""
     if with_bridge(run):
         pod_network.install_beside(run)
     test_traffic(run, "before the first node")

@@ -13,7 +13,7 @@ from facts.view import Observed, View
 from homelab.drift.finding import Finding
 from homelab.site import derived
 from homelab.site.model import Machine, Site
-from homelab.site.ports import ANYONE, VXLAN, WIREGUARD, Port, ports
+from homelab.site.ports import ANYONE, CALICO_VXLAN, VXLAN, WIREGUARD, Port, ports
 
 LENGTH = 15  # Linux cuts the names of processes to this length
 # Other processes that may listen on a service's port: systemd if ssh.socket is active, and Cilium
@@ -25,7 +25,7 @@ OTHER_PROCESSES = {
     "cilium": ("cilium-agent",),
     "ceph-osd": ("ceph-mgr", "ceph-mds"),
 }
-KERNEL = (("udp", VXLAN), ("udp", WIREGUARD))  # the kernel listens, not a process
+KERNEL = (("udp", VXLAN), ("udp", WIREGUARD), ("udp", CALICO_VXLAN))  # no process listens
 DHCP = ("dhclient", "systemd-network", "NetworkManager", "dhcpcd")
 EPHEMERAL = range(32768, 61000)  # net.ipv4.ip_local_port_range
 PROXIES = range(10000, 20001)  # Cilium's proxies (pkg/proxy/proxy.go)

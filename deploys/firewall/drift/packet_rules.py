@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from deploys.runtime.documents.cni_bridge import masquerade_rule, untranslated_rule
 from facts.view import Observed, View
 from homelab.drift.finding import Finding, digest
+from homelab.site import derived
 
 if TYPE_CHECKING:
     from facts.packet_rules import Chain, PacketRule
@@ -19,6 +21,12 @@ TABLES = ("cni_hostport", "crio-hostports")
 # names, and add only jumps to the built-in chains.
 SHARED = ("filter", "mangle", "nat", "raw", "security")
 CHAINS = ("KUBE-", "CILIUM_", "OLD_CILIUM_", "CNI-", "CRIO-")
+# Calico also ends FORWARD with two rules for its mark: felix/rules/static.go. Newer versions of nft
+# show their comments.
+CALICO = re.compile(
+    r'(xt match "?comment"? )*(meta mark & 0x0*10000 == 0x0*10000 counter accept'
+    r'|counter (meta mark set mark or 0x10000|xt target "?MARK"?))( comment "[^"]*")*'
+)
 # Docker makes these inside of a container, for its name server.
 IN_CONTAINERS = ("DOCKER_OUTPUT", "DOCKER_POSTROUTING")
 
@@ -33,6 +41,8 @@ def findings(view: View, observed: Observed) -> Iterator[Finding]:
     for chain in (read.chains or ()) if read else ():
         table = (chain.family, chain.table)
         if table == FIREWALL or chain.table in TABLES:
+            continue
+        if table == ("arp", "calico-arp") and derived.has_calico(view.site):
             continue
         if table == NAT or (chain.family.startswith("ip") and chain.table in SHARED):
             yield from _shared(view, observed, chain)
@@ -68,6 +78,10 @@ def _is_declared(view: View, observed: Observed, chain: Chain, rule: PacketRule)
     if (chain.family, chain.table) == NAT:
         declared = (untranslated_rule(view.site), masquerade_rule(view.site))
         return rule.text in declared or _is_pending(observed)
+    if derived.has_calico(view.site) and (
+        rule.target.startswith("cali-") or (chain.name == "FORWARD" and CALICO.fullmatch(rule.text))
+    ):
+        return True
     survey = observed.facts.survey
     in_container = survey is not None and survey.is_container
     return rule.target.startswith(CHAINS) or (in_container and rule.target in IN_CONTAINERS)

@@ -10,7 +10,8 @@ from deploys.runtime.documents import cni_bridge
 from facts.host.protected import ETCD, SHADOW
 from facts.view import Observed, View
 from homelab.drift.finding import Finding
-from homelab.paths import CNI_CONF
+from homelab.paths import CALICO_CONFLIST, CNI_CONF
+from homelab.site import derived
 
 if TYPE_CHECKING:
     from facts.host.modes import Entry
@@ -25,7 +26,8 @@ def findings(view: View, observed: Observed) -> Iterator[Finding]:
     ours = {document.path for layer in observed.layers for document in layer.documents}
     ours |= {path for layer in observed.layers for path in layer.absent}
     # The runtime takes the first configuration in the order of their names.
-    first = min(paths.intersection(POD_NETWORKS), default="")
+    known = (*POD_NETWORKS, CALICO_CONFLIST) if derived.has_calico(view.site) else POD_NETWORKS
+    first = min(paths.intersection(known), default="")
     cni = view.site.kubernetes.cilium_values.get("cni")
     if isinstance(cni, Mapping) and cni.get("exclusive") is False:  # for Multus
         first = ""

@@ -1,8 +1,8 @@
 """The settings that can't be changed in an existing cluster.
 
 They are stored with kubeadm's configuration, and the preflight compares them. Certificates, routes
-and objects contain the addresses of pods and Services, and every kubelet has the endpoint. Only the
-pod network ``bridge`` and kube-proxy can be replaced: deploys/preflight/pod_network.py.
+and objects contain the addresses of pods and Services, and every kubelet has the endpoint. Only
+``bridge``, Calico and kube-proxy can be replaced: deploys/preflight/pod_network.py.
 """
 
 from __future__ import annotations

@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
+from deploys.calico.documents import AGENT
 from deploys.cilium.documents.cilium_config import WORKLOADS
 from deploys.platform.drift.ownership import ownership
 from facts.view import View
 from homelab.documents.kept import NAMES
 from homelab.drift.finding import CLUSTER, Finding
+from homelab.site import derived
 
 if TYPE_CHECKING:
     from facts.kubernetes.pods import Pod
@@ -53,4 +55,5 @@ def _declared(view: View, pod: Pod) -> bool:
         return pod.name in {f"{component}-{name}" for component in NAMES}
     own = {"daemonset/kube-proxy"} if view.site.kubernetes.kube_proxy else set()
     own |= WORKLOADS.keys() if view.site.kubernetes.cni == "cilium" else set()
+    own |= {AGENT} if derived.has_calico(view.site) else set()
     return pod.namespace == SYSTEM and f"{kind.lower()}/{name}" in own

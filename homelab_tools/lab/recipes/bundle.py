@@ -99,7 +99,7 @@ def bundle(apt: Apt, stack: Stack) -> Bundle:
 def forecast(stack: Stack) -> float:
     """How many seconds the building will take on two cores; 0 if all is there, or if upstream's
     files can be downloaded."""
-    if _is_downloaded(stack):
+    if is_downloaded(stack):
         return 0.0
     return sum(
         part.usual
@@ -136,7 +136,7 @@ def version(lock: Lock, part: Part) -> str:
     return str(lock.versions[part.version])
 
 
-def _is_downloaded(stack: Stack) -> bool:
+def is_downloaded(stack: Stack) -> bool:
     """Whether the bundle has upstream's files, or will have them."""
     if stack.present and (lock := bundles.lock_of(stack.present)):
         return bool(lock.files)
@@ -147,7 +147,7 @@ def _is_downloaded(stack: Stack) -> bool:
 
 def _collected(stack: Stack) -> Bundle | None:
     """Upstream's files; None if the lab builds its own. Raises LabError if a download fails."""
-    if not _is_downloaded(stack):
+    if not is_downloaded(stack):
         return None
     place = _place_of_upstreams(stack)
     try:

@@ -1,0 +1,95 @@
+"""The phases that install Calico, and that remove it when Cilium connects all pods."""
+
+from __future__ import annotations
+
+import shlex
+
+from pyinfra import inventory, logger
+from pyinfra.api.exceptions import DeployError
+
+from deploys.calico import operations
+from deploys.runtime.steps import pin_artefacts
+from homelab import shell
+from homelab.artefacts import calico
+from homelab.artefacts.fetch import LIMIT
+from homelab.site import derived
+from homelab.site.model import Machine
+from operations import controller, gate, quiet, stage
+from operations.condition import Condition
+from operations.kubeadm import KUBECTL
+from operations.phase import phase
+from operations.run import Run, once, refuse
+
+GUIDE = "docs/calico.md#change-to-cilium"
+RUNS = Condition(
+    "Calico runs on every node",
+    f"{KUBECTL} -n kube-system rollout status daemonset/calico-node --timeout=5s 2>&1",
+    f"sudo {KUBECTL} -n kube-system describe pods -l k8s-app=calico-node",
+)
+
+
+def with_remains(run: Run) -> list[Machine]:
+    """The members that have Calico's files, although Cilium replaces it."""
+    if run.site.kubernetes.cni != "cilium" or not derived.has_calico(run.site):
+        return []
+    return [one for one in run.members if run.surveys[one.name].calico]
+
+
+@phase("Checks")
+def check(run: Run, machine: Machine) -> None:
+    if with_remains(run):
+        _refuse_own_policies(run)
+
+
+@once
+def _refuse_own_policies(run: Run) -> None:
+    script = shell.script("deploys/calico/programs/own_policies.sh", kubectl=KUBECTL)
+    try:
+        found = quiet.read_quietly(inventory.get_host(run.anchor.name), script)
+    except DeployError as error:
+        refuse([f"Calico's policies are unknown: {error}. Run the deploy when the API answers"])
+        return
+    refuse([_lost(*line.split()) for line in found.splitlines() if line.strip()])
+    logger.warning(
+        f"preflight: until this run ends, no NetworkPolicy protects Cilium's pods: {GUIDE}"
+    )
+
+
+def _lost(*place: str) -> str:
+    words = ("-n", *place) if len(place) > 1 else place
+    return (
+        f"{place[-1]} would be deleted with Calico, and Cilium can't enforce it ({GUIDE}). "
+        f"Replace it, then: kubectl delete {shlex.join(words)}"
+    )
+
+
+@phase("Pod network")
+def install(run: Run, machine: Machine) -> None:
+    if run.site.kubernetes.cni != "calico" or machine != run.anchor:
+        return
+    controller.fetch(
+        name="Pod network: Calico's manifests",
+        wanted=pin_artefacts(run.site, (calico.MANIFESTS,)),
+        folder=str(derived.out_folder(run.site)),
+        _timeout=int(LIMIT),
+    )
+    operations.install(name="Pod network: Calico", site=run.site)
+    gate.pass_gate(
+        name="Pod network: gate",
+        gate="Calico",
+        conditions=[RUNS],
+        seconds=max(gate.IMAGES_S, run.site.timings.gate_s),
+    )
+
+
+@phase("Change to Cilium")
+def remove(run: Run, machine: Machine) -> None:
+    """Until the last node has changed, every node needs Calico's routes."""
+    if not with_remains(run):
+        return
+    stage.note_stage(name="Stage: Calico leaves the cluster")
+    if machine == run.anchor:
+        operations.delete_objects(name="Calico: its objects are deleted")
+    stage.note_stage(name="Stage: Calico leaves the nodes")
+    if machine in with_remains(run):
+        operations.clean_node(name="Calico: its rules, routes and files are deleted")
