@@ -60,6 +60,16 @@ other_software() {
 				for (i = 1; i <= n; i++) if (!has["CONFIG_" of[i]]) print "@kernel-lacks", of[i] }'
 		break
 	done
+	virtual_machines
+}
+
+# What KubeVirt gives to each VM; vms.py judges it. Its agent's pod makes the folder.
+virtual_machines() {
+	[ ! -d /run/kubevirt ] || echo '@has-kubevirt'
+	grep -qsE '^flags.* (vmx|svm)( |$)' /proc/cpuinfo || echo '@vms-lack processor'
+	for file in /dev/kvm /dev/vhost-net /dev/net/tun; do
+		[ -c "$file" ] || echo "@vms-lack $file"
+	done
 }
 
 # drops UNIT FILE: the rules that a unit loads at boot drop all that they do not know.

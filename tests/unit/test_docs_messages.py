@@ -29,6 +29,7 @@ CONDITIONS = {
     "deploys/preflight/software.py": "view.problem",
     "deploys/preflight/sources.py": "view.problem",
     "deploys/preflight/upgrade.py": "view.problem",
+    "deploys/preflight/vms.py": "view.problem",
 }
 
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from deploys.kubeadm.documents.fixed_settings import fixed_settings
-from deploys.preflight import comparisons, conditions, network, software, sources, upgrade
+from deploys.preflight import comparisons, conditions, network, software, sources, upgrade, vms
 from deploys.preflight.conditions import CONDITIONS, problems
 from deploys.preflight.pod_network import pod_network
 from facts.preflight.listeners import Listener
@@ -220,6 +220,7 @@ def test_every_condition_has_a_case() -> None:
         conditions.cilium_kernel,  # these have files of their own
         *(software.firewalls, software.rivals, software.services, software.next_boot),
         *(sources.package_database, sources.package_sources),
+        vms.virtual_machines,
     }
     assert set(CONDITIONS) == tested
 
