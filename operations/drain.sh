@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Evicts the pods of `node` to the `others`, which must be Ready. If that is not possible within
 # `seconds`, it runs `undo` and fails with the names of the pods and of the disruption budgets that
-# allow no eviction.
+# allow no eviction. It evicts nothing if a VM of KubeVirt can't leave, or would be lost.
 : "${kubectl?}" "${node?}" "${others?}" "${seconds?}" "${cordon?}" "${undo?}" "${shared?}"
 set -eu
 refuse() { # REASON…
@@ -9,11 +9,29 @@ refuse() { # REASON…
 	printf '%s was not changed, because its pods can not move away:\n%s\n' "$node" "$*" >&2
 	exit 1
 }
+# As KubeVirt answers an eviction (pod-eviction-admitter.go). Without KubeVirt, the request fails.
+vms_that_must_stay() {
+	$kubectl get virtualmachineinstances.kubevirt.io --all-namespaces -l "kubevirt.io/nodeName=$node" \
+		--no-headers -o 'custom-columns=:metadata.namespace,:metadata.name,:status.phase,'\
+':spec.evictionStrategy,:status.conditions[?(@.type=="LiveMigratable")].status,:metadata.ownerReferences[0].kind' \
+		2>/dev/null | while read -r namespace name phase strategy moves owner; do
+		if [ "$phase" != Running ] || echo "$friends" | grep -qxF "namespace/$namespace"; then continue; fi
+		case $strategy:$moves:$owner in
+		LiveMigrate:False:*)
+			echo "the VM $namespace/$name can not migrate, and its evictionStrategy forbids a shutdown" ;;
+		LiveMigrate*:True:* | External:*) ;;
+		*:'<none>') echo "the VM $namespace/$name has no VirtualMachine that would start it again" ;;
+		esac
+	done
+}
 # shellcheck disable=SC2086 # a list of words
 output=$($kubectl wait --for=condition=Ready --timeout="${seconds}s" $others 2>&1) || refuse "$output"
 output=$(eval "$cordon" 2>&1) || refuse "$output"
 # Neither a friend's pod without a controller nor a friend's budget may stop it: docs/login.md.
 friends=$($kubectl get namespaces -l "$shared" -o name) || refuse 'the API does not answer'
+output=$(vms_that_must_stay)
+[ -z "$output" ] || refuse "$output
+Stop it yourself (homelab docs kubevirt). Then run the same command again."
 for namespace in $friends; do
 	output=$($kubectl -n "${namespace#*/}" delete pods --field-selector="spec.nodeName=$node" \
 		--ignore-not-found --grace-period=30 --timeout="${seconds}s" 2>&1) || refuse "$output"
@@ -28,5 +46,9 @@ budgets=$($kubectl get poddisruptionbudgets --all-namespaces --no-headers -o cus
 		esac
 	done)
 reasons=$(echo "$output" | sed -n 's/ (will retry after [^)]*)//; /^error when .* timeout reached/d; /^error/p')
+if echo "$output" | grep -q '^error when evicting pods/"virt-launcher-[^ ]* -n [^ ]* global timeout'; then
+	reasons="$reasons
+for a VM that has not moved, see: kubectl describe virtualmachineinstancemigrations --all-namespaces"
+fi
 refuse "$(printf '%s\n' "$reasons" "$budgets" | sort -u | sed '/^$/d')
 Add replicas, change the budget, or delete the pods yourself. Then run the same command again."

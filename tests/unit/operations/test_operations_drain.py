@@ -25,7 +25,11 @@ kube-system   other   0     2     2"""
 
 
 def evict(
-    machine: Machine, wait: str = "true", drained: str = "true", applied: str = "true"
+    machine: Machine,
+    wait: str = "true",
+    drained: str = "true",
+    applied: str = "true",
+    vms: str = "",
 ) -> Output:
     """Evicts the pods of w1, with these answers of kubectl. All calls are written to /calls."""
     machine.program(
@@ -36,6 +40,8 @@ case "$*" in
 *" wait "*) {wait} ;;
 *" drain "*) {drained} ;;
 *" get poddisruptionbudgets "*) echo '{BUDGETS}' ;;
+*" get namespaces "*) echo namespace/friends ;;
+*" get virtualmachineinstances"*) [ -n '{vms}' ] && echo '{vms}' ;;
 *" apply "*) cat >> /calls; {applied} ;;
 esac
 """,
@@ -84,6 +90,38 @@ def test_the_message_names_the_pod_and_its_budget(machine: Machine) -> None:
     ]
     assert claims(machine) == [True, False]
     assert "undone" in machine.read("/calls")
+
+
+@pytest.mark.parametrize(
+    ("vm", "reason"),
+    [
+        ("vms a Running LiveMigrate False VirtualMachine", "can not migrate"),
+        ("vms a Running LiveMigrateIfPossible False <none>", "has no VirtualMachine"),
+        ("friend a Running <none> True <none>", "has no VirtualMachine"),
+    ],
+)
+def test_no_pod_is_evicted_if_a_vm_must_stay(machine: Machine, vm: str, reason: str) -> None:
+    said = evict(machine, vms=vm)
+    assert said.code == 1
+    assert f"the VM {vm.split()[0]}/a {reason}" in said.err
+    assert not {"drain", "delete"} & {*machine.read("/calls").split()}
+    assert claims(machine) == [True, False]
+
+
+def test_other_vms_stop_no_drain(machine: Machine) -> None:
+    vms = """\
+vms       restarts   Running     LiveMigrateIfPossible   False   VirtualMachine
+vms       moves      Running     LiveMigrate             True    <none>
+vms       managed    Running     External                False   <none>
+vms       ended      Succeeded   LiveMigrate             False   <none>
+friends   theirs     Running     LiveMigrate             False   <none>"""
+    assert evict(machine, vms=vms).code == 0
+
+
+def test_the_message_tells_where_to_see_why_a_vm_has_not_moved(machine: Machine) -> None:
+    refused = REFUSED.replace("web-", "virt-launcher-a-")
+    said = evict(machine, drained=f"cat >&2 <<'END'\n{refused}\nEND\nexit 1")
+    assert "kubectl describe virtualmachineinstancemigrations" in said.err
 
 
 def test_no_pod_is_evicted_while_another_node_is_not_ready(machine: Machine) -> None:
