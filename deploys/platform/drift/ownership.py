@@ -45,8 +45,15 @@ def ownership(view: View) -> Ownership:
     rbac = view.cluster_fact(lambda facts: facts.rbac)
     if rbac is None or rbac.bindings is None:
         return Ownership(frozenset(), {}, frozenset())
+    from_git = frozenset((rbac.from_git or ()) if view.site.platform else ())
+    # KubeVirt's operator writes no owner into its objects.
+    agents = {
+        f"DaemonSet/{one.split('/')[1]}/virt-handler"
+        for one in from_git
+        if one.startswith("KubeVirt/")
+    }
     return Ownership(
-        frozenset((rbac.from_git or ()) if view.site.platform else ()),
+        from_git | agents,
         view.cluster_fact(lambda facts: facts.pods.owners if facts.pods else None) or {},
         frozenset(binding.namespace for binding in rbac.bindings if _shares(binding)),
     )

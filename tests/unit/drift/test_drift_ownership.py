@@ -66,6 +66,14 @@ def test_no_owner_counts_where_others_may_write(role, subject, shared):
     assert found(GIT, rbac.Binding("x", "b", role, (subject,))) == {"Job/loop", *more}
 
 
+def test_kubevirt_in_git_declares_its_agent_and_nothing_else():
+    facts = {"rbac": replace(LAB, from_git=("KubeVirt/x/any", "Deployment/y/virt-operator"))}
+    owned = ownership(view({"cp1": facts}, lab().replace(platform=Platform())))
+    assert owned.in_git("x", "DaemonSet/virt-handler")
+    assert not owned.in_git("y", "DaemonSet/virt-handler")
+    assert not owned.in_git("x", "DaemonSet/other")
+
+
 def test_kubeadm_does_not_share_kube_system():
     assert "kube-system" not in ownership(view({"cp1": {"rbac": LAB}})).shared
 
