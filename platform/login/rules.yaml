@@ -62,3 +62,4 @@ spec:
   matchResources:
     namespaceSelector:
       matchLabels: {homelab/friends: "true"}
+      matchExpressions: [{key: homelab/vcluster, operator: DoesNotExist}]  # it has rules of its own

@@ -9,7 +9,7 @@ from homelab.documents.document import Layer
 from homelab.site import load_site
 from homelab_tools.lab import twin
 from homelab_tools.lab.recipes import bundle, golang
-from homelab_tools.lab.recipes.parts import CORE, PLATFORM
+from homelab_tools.lab.recipes.parts import CORE, HELM, PLATFORM
 from tests.unit.operations.sandbox import Machine, tool
 
 
@@ -20,7 +20,7 @@ def real_program(name: str) -> Path:
     A lab with upstream's files has built nothing. Then this builds the program once, and for
     Kubernetes this takes ten minutes on two cores.
     """
-    part = next((part for part in (*CORE, *PLATFORM) if name in part.programs), None)
+    part = next((part for part in (*CORE, HELM, *PLATFORM) if name in part.programs), None)
     if part is None:
         return Path(tool(name))
     wanted = bundle.version(load_site(twin.RACK).lock, part)

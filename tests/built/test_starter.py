@@ -72,7 +72,7 @@ def test_the_images_listed_beside_a_url_have_its_version() -> None:
         for url in starter.URL.findall(text) if "image: " in text else ():
             assert re.search(rf"image: .*:v?{starter.version(url)}\n", text), file
             checked += 1
-    assert checked == 8
+    assert checked == 9
 
 
 def test_each_application_gets_the_sites_repository(folder: Path) -> None:
@@ -86,7 +86,10 @@ def test_each_application_gets_the_sites_repository(folder: Path) -> None:
     for application in found:
         source = application["spec"]["source"]
         assert (source["repoURL"], source["targetRevision"]) == (URL, "v1")
-        assert "plugin" in source or build(folder / source["path"])
+        if "helm" in source:  # the suite `vcluster` has the chart that it depends on
+            assert (folder / source["path"] / "Chart.yaml").is_file()
+        else:
+            assert "plugin" in source or build(folder / source["path"])
 
 
 def test_gateway_and_names_ask_for_the_addresses_in_git(folder: Path) -> None:

@@ -11,6 +11,7 @@ import yaml
 
 from deploys.balancer.documents.readiness import ETCD_PORT
 from homelab.artefacts import images, manifest, starter, table
+from homelab.paths import FRIENDS
 from homelab.shell import ROOT
 from homelab.site import Artefacts, Platform, load_site
 from homelab_tools.check import conclusion
@@ -133,6 +134,19 @@ def test_grafana_starts_only_with_a_password(password, code):
     assert (done.returncode, "grafana.sops.yaml" in done.stderr) == (code, code == 1)
 
 
+def test_a_friends_cluster_is_open_source_silent_and_owns_no_data():
+    """The chart's default is the opposite of each."""
+    values = yaml.safe_load((starter.FOLDER / "vcluster/values.yaml").read_text())["vcluster"]
+    (chart,) = yaml.safe_load((starter.FOLDER / "vcluster/Chart.yaml").read_text())["dependencies"]
+    name = values["controlPlane"]["statefulSet"]["image"]["repository"]
+    assert name.endswith("-oss")
+    assert f"/{name}:{chart['version']}\n" in (ROOT / "docs/vcluster.md").read_text()
+    assert values["telemetry"]["enabled"] is False
+    assert values["experimental"]["syncSettings"]["setOwner"] is False
+    labels = find("vcluster/templates/namespace.yaml", "Namespace")["metadata"]["labels"]
+    assert FRIENDS in map("=".join, labels.items())  # or pods without an owner would stop a drain
+
+
 def test_renovate_finds_each_pin():
     found = {
         (match["depName"], match["currentValue"])
@@ -143,11 +157,14 @@ def test_renovate_finds_each_pin():
         for match in re.finditer(pattern.replace("(?<", "(?P<"), file.read_text())
     }
     named = {*starter.images_of_others(), *starter.images_of_ceph(), *images_of_grafana_labs()}
+    for file in starter.FOLDER.glob("kubevirt/**/*.yaml"):
+        named |= {*re.findall(r"image: ([^\s}]+)", file.read_text())}
     pins = {tuple(one.replace("distroless-", "").split(":")) for one in named}
-    urls = (
-        *starter.urls(),
-        *starter.URL.findall((starter.FOLDER / "ceph/kustomization.yaml").read_text()),
-    )
+    files = starter.FOLDER.glob("*/kustomization.yaml")
+    urls = [url for file in files for url in starter.URL.findall(file.read_text())]
+    for file in starter.FOLDER.glob("*/Chart.yaml"):
+        charts = yaml.safe_load(file.read_text())["dependencies"]
+        pins |= {(one["name"], one["version"]) for one in charts}
     pins |= {("/".join(url.split("/")[3:5]), starter.version(url)) for url in urls}
     assert found == pins
 
