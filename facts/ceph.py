@@ -17,6 +17,14 @@ from homelab.paths import CEPH_NAMESPACE, CEPH_TOOLBOX
 SECONDS = 10
 # A pool may have no object yet, so only the OSDs show whether Ceph can have data.
 OSDS = f"--namespace={CEPH_NAMESPACE} get deployments --selector=app=rook-ceph-osd -o name"
+# The claims of block volumes, and of buckets: each of these has a ConfigMap with its name.
+UNSAVED = {
+    "blocks": "get persistentvolumes -o 'jsonpath={range .items[?(@.spec.csi.driver=="
+    f'"{CEPH_NAMESPACE}.rbd.csi.ceph.com"'
+    ")]}{.spec.claimRef.namespace}/{.spec.claimRef.name} {end}'",
+    "buckets": "get configmaps --all-namespaces --selector=bucket-provisioner "
+    "-o 'jsonpath={range .items[*]}{.metadata.namespace}/{.metadata.name} {end}'",
+}
 COMMANDS = {
     "health": "health",
     "tree": "osd tree",
@@ -45,12 +53,14 @@ class Pool(Record):
 @dataclass(frozen=True)
 class Ceph(Reading):
     """``installed``: Rook has made an OSD; if not, the other parts are None. ``checks``: those that
-    fail and are not muted. ``disks``: by machine, how many OSDs are up and in."""
+    fail and are not muted. ``disks``: by machine, how many OSDs are up and in. ``unsaved``: the
+    claims of a kind that the backup leaves out."""
 
     installed: bool | None = None
     checks: tuple[HealthCheck, ...] | None = None
     disks: Mapping[str, int] | None = None
     pools: tuple[Pool, ...] | None = None
+    unsaved: tuple[str, ...] | None = None
 
 
 def ceph_words(kubectl_command: str, seconds: int = 10) -> list[str]:
@@ -71,12 +81,14 @@ def parse(output: list[str]) -> Ceph:
     if not osds.output.strip():
         return Ceph(installed=False)
     unread = {name: reply.failure for name, reply in replies.items() if reply.failure}
+    claims = [replies.pop(name).output for name in UNSAVED if name in replies.keys() - unread]
     read = {name: reply.json() for name, reply in replies.items() if name not in unread}
     return Ceph(
         installed=True,
         checks=_checks(read["health"]) if "health" in read else None,
         disks=_disks(read["tree"]) if "tree" in read else None,
         pools=_pools(read["pools"], read["rules"]) if read.keys() >= {"pools", "rules"} else None,
+        unsaved=tuple(" ".join(claims).split()) if claims else None,
         unread=unread,
     )
 
@@ -117,10 +129,14 @@ class CephState(FactBase[Ceph]):
         host.get_fact(CephState).disks  # {"x99-1": 2, …}
     """
 
-    def command(self, parts: tuple[str, ...] = tuple(COMMANDS), kubeconfig: str = ADMIN) -> str:
+    def command(
+        self, parts: tuple[str, ...] = (*COMMANDS, *UNSAVED), kubeconfig: str = ADMIN
+    ) -> str:
         ask = kubectl(kubeconfig, SECONDS)
         ceph = shlex.join(ceph_words(ask, 5))
-        asked = {name: f"{ceph} {COMMANDS[name]}" for name in parts}
+        known = {name: f"{ceph} {words}" for name, words in COMMANDS.items()}
+        known |= {name: f"{ask} {words}" for name, words in UNSAVED.items()}
+        asked = {name: known[name] for name in parts}
         return questions({"osds": f"{ask} {OSDS}", **asked}, SECONDS)
 
     @staticmethod

@@ -11,7 +11,7 @@ from typing import Any
 import click
 
 from deploys.backup import timers
-from deploys.backup.documents import command
+from deploys.backup.documents import command, saves_ceph
 from deploys.backup.programs import catalogue
 from deploys.backup.programs.restic import Snapshot
 from facts.kubernetes.etcd import NOSPACE, local_etcdctl
@@ -45,6 +45,8 @@ def save_volumes(site: Site) -> bool:
         _do_job(f"volumes of {machine.name}", site, ssh.login_of(machine), timers.VOLUMES)
         for machine in derived.nodes(site)
     ]
+    if plane := saves_ceph(site):
+        done.append(_do_job("volumes in CephFS", site, ssh.login_of(plane), timers.CEPH_VOLUMES))
     return all(done)
 
 

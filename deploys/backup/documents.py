@@ -11,6 +11,8 @@ from deploys.backup import names as backup
 from deploys.backup.programs.settings import Repository, Settings
 from deploys.backup.volumes import names as volumes
 from deploys.kubeadm.documents import apiserver
+from facts.ceph import ceph_words
+from homelab.artefacts import images
 from homelab.documents.document import Document, Layer
 from homelab.site import derived
 from homelab.site.model import Machine, Site
@@ -67,6 +69,8 @@ def settings(site: Site, machine: Machine) -> Settings:
         found = replace(found, volumes_repository=repository(address, VOLUMES_FOLDER))
     if site.backup is None or machine not in derived.control_planes(site):
         return found
+    if machine == saves_ceph(site):
+        found = replace(found, ceph=tuple(ceph_words(KUBECTL)), idle_image=images.pause(site))
     return replace(
         found,
         cluster_repository=repository(site.backup.repository, CLUSTER_FOLDER),
@@ -76,6 +80,12 @@ def settings(site: Site, machine: Machine) -> Settings:
         etcdctl=tuple(shlex.split(etcdctl(["127.0.0.1"]))),
         kubectl=tuple(shlex.split(KUBECTL)),
     )
+
+
+def saves_ceph(site: Site) -> Machine | None:
+    """The machine that backs up the volumes of CephFS."""
+    wanted = site.backup and site.backup.volumes and derived.has_ceph(site)
+    return derived.control_planes(site)[0] if wanted else None
 
 
 def repository(address: str, folder: str | Path) -> Repository:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import timedelta
 
-from deploys.backup.documents import CLUSTER_FOLDER, VOLUMES_FOLDER, command
+from deploys.backup.documents import CLUSTER_FOLDER, VOLUMES_FOLDER, command, saves_ceph
 from homelab.documents import job
 from homelab.documents.document import Layer
 from homelab.documents.job import Job
@@ -70,7 +70,18 @@ VOLUMES_DRILL = Job(
     tries=2,
     service_lines="Nice=10",
 )
-OF_CLUSTER, OF_VOLUMES = (BACKUP, DRILL), (VOLUMES, VOLUMES_DRILL)
+CEPH_VOLUMES = Job(
+    "homelab-ceph-volumes",
+    "Back up the applications' volumes in CephFS",
+    command("ceph_volumes"),
+    _at("03:00"),
+    limit="12h",
+    again="1h",
+    oldest=DAILY,
+    tries=2,
+    service_lines="Nice=10",
+)
+OF_CLUSTER, OF_VOLUMES = (BACKUP, DRILL), (VOLUMES, VOLUMES_DRILL, CEPH_VOLUMES)
 
 
 def jobs(site: Site, machine: Machine) -> tuple[Job, ...]:
@@ -82,6 +93,7 @@ def jobs(site: Site, machine: Machine) -> tuple[Job, ...]:
         **dict.fromkeys(OF_CLUSTER, machine in planes),
         VOLUMES: site.backup.volumes,
         VOLUMES_DRILL: site.backup.volumes and machine == planes[0],
+        CEPH_VOLUMES: machine == saves_ceph(site),
     }
     return tuple(one for one in wanted if wanted[one])
 

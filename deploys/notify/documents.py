@@ -17,7 +17,7 @@ RECEIVER = "/etc/kubernetes/homelab/notify"  # curl's options, from the controll
 PROGRAM = "/usr/local/lib/homelab/notify"
 DRIFT, ALERTS, WORKERS = "homelab-watch-drift", "homelab-watch-alerts", "homelab-watch-workers"
 _BACKUP = ("homelab-backup", "homelab-drill")
-_VOLUMES = ("homelab-volumes", "homelab-volumes-drill")
+_VOLUMES = ("homelab-volumes", "homelab-volumes-drill", "homelab-ceph-volumes")
 
 
 def program(watcher: str) -> str:

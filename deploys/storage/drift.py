@@ -17,8 +17,9 @@ def cluster_findings(view: View) -> Iterator[Finding]:
     if ceph is None:
         return
     yield from state_findings(view.site, ceph)
-    if ceph.installed and view.site.backup and view.site.backup.volumes:
-        yield Finding("ceph.no-backup", CLUSTER, "volumes", "a backup", "none of those in Ceph")
+    if ceph.unsaved and view.site.backup and view.site.backup.volumes:
+        actual = f"none of {', '.join(ceph.unsaved)}"
+        yield Finding("ceph.no-backup", CLUSTER, "volumes", "a backup", actual)
 
 
 def state_findings(site: Site, ceph: Ceph) -> Iterator[Finding]:

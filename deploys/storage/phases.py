@@ -119,8 +119,9 @@ def check_before_leaving(plan: Plan, machine: Machine) -> None:
     if host.data.get("cluster"):
         if not ceph.is_ignored(site):  # not without_backup, which leaves out all other volumes too
             raise DeployError(
-                "Ceph's volumes and buckets have no backup, and a new cluster can't open its disks"
-                "; nothing was changed. Copy what you need: docs/ceph.md. Then add: "
+                "Ceph's block volumes and buckets have no backup, and a new cluster can't open its "
+                "disks; nothing was changed. Copy what you need, and run `homelab backup` for the "
+                "volumes of ceph-files: docs/ceph.md. Then add: "
                 f"--data ignore_ceph={site.name}"
             )
         _refuse_mounts(run)

@@ -9,7 +9,6 @@
 #   image: registry.k8s.io/sig-storage/csi-node-driver-registrar:v2.17.0
 #   image: registry.k8s.io/sig-storage/csi-provisioner:v6.2.0
 #   image: registry.k8s.io/sig-storage/csi-resizer:v2.1.0
-#   image: registry.k8s.io/sig-storage/csi-snapshotter:v8.5.0
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -29,6 +28,7 @@ replacements:
       - select: {kind: Deployment, name: rook-ceph-tools}
         fieldPaths: [spec.template.spec.containers.0.image]
 patches:
+  - path: drivers.yaml
   # No commit deletes these, even without the toolkit's admission policy.
   - target: {kind: "Ceph.+|Namespace|CustomResourceDefinition"}
     patch: |

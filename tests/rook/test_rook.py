@@ -55,7 +55,9 @@ def of(objects, *kinds):
 
 def test_the_listed_images_are_those_of_rooks_manifests(objects):
     (images,) = (one for one in of(objects, "ConfigMap") if "image-set" in one["metadata"]["name"])
-    used = {image for name, image in images["data"].items() if name != "addons"}  # not deployed
+    (drivers,) = (one["spec"]["driverSpecDefaults"] for one in of(objects, "OperatorConfig"))
+    assert (drivers["deployCsiAddons"], drivers["snapshotPolicy"]) == (False, "none")
+    used = {images["data"][name] for name in images["data"].keys() - {"addons", "snapshotter"}}
     for one in of(objects, "Deployment"):
         used |= {container["image"] for container in one["spec"]["template"]["spec"]["containers"]}
     assert used == {*starter.images_of_ceph()}

@@ -44,6 +44,8 @@ class Settings:
     static_pods: str = ""  # the shell of homelab/static_pods.sh
     etcdctl: tuple[str, ...] = ("etcdctl",)
     kubectl: tuple[str, ...] = ("kubectl",)
+    ceph: tuple[str, ...] = ()  # the words before a command of Ceph, where Ceph is backed up
+    idle_image: str = ""
 
     def to_json(self) -> str:
         return json.dumps(asdict(self), indent=2, default=str) + "\n"

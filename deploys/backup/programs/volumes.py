@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import json
 import sys
+from collections.abc import Callable
 from datetime import UTC, datetime
 
 from . import NO_RETRY, Failure, volume_backup, volume_repository, volume_restore
@@ -18,16 +19,16 @@ from .volume_records import FOLDER, Record, Volume, locked, names
 from .volume_snapshots import REPLACED, Wish, copies
 
 
-def parser() -> argparse.ArgumentParser:
+def shared_parser(
+    program: str, about: str | None
+) -> tuple[argparse.ArgumentParser, Callable[..., argparse.ArgumentParser]]:
+    """With the commands that Ceph's volumes have too; and the function that adds another."""
+
     def local_time(text: str) -> datetime:
         return datetime.fromisoformat(text).replace(tzinfo=None)
 
-    top = argparse.ArgumentParser("volumes", description=__doc__)
+    top = argparse.ArgumentParser(program, description=about)
     add = top.add_subparsers(dest="command", required=True).add_parser
-    backup = add("backup", help="one snapshot of each volume; the default")
-    backup.add_argument("folders", nargs="*")
-    backup.add_argument("--allow-anew", action="store_true", help="a new folder is no failure")
-    backup.add_argument("--verify", action="store_true", help="read each snapshot back")
     accept = add("accept", help="go on with data that began anew")
     accept.add_argument("claims", nargs="+", metavar="NAMESPACE/CLAIM")
     accept.add_argument("--may-be-empty", action="store_true", help="also when it is emptied again")
@@ -43,12 +44,32 @@ def parser() -> argparse.ArgumentParser:
     keep = add("keep", help="save a folder as replaced data, and read it back")
     for name in ("folder", "claim"):
         keep.add_argument(name)
+    return top, add
+
+
+def parser() -> argparse.ArgumentParser:
+    top, add = shared_parser("volumes", __doc__)
+    backup = add("backup", help="one snapshot of each volume; the default")
+    backup.add_argument("folders", nargs="*")
+    backup.add_argument("--allow-anew", action="store_true", help="a new folder is no failure")
+    backup.add_argument("--verify", action="store_true", help="read each snapshot back")
     add("folders", help="JSON: this machine's volumes").add_argument("--sizes", action="store_true")
     add("list", help="JSON: all machines' snapshots")
     add("resume", help="let the pods go on that a killed backup has stopped")
     add("thin", help="delete old snapshots that were made while pods wrote")
     add("drill", help="check the repository, read one snapshot, and delete old ones")
     return top
+
+
+def wishes(args: argparse.Namespace) -> list[Wish]:
+    """Of the commands plan and restore."""
+    words = args.volumes if args.command == "plan" else [args.folder, args.claim, args.home]
+    if len(words) % 3:
+        raise Failure("plan needs FOLDER, CLAIM and HOME of each volume", 2)
+    return [
+        Wish(folder, claim, home, args.before, args.snapshot, args.in_use)
+        for folder, claim, home in zip(*[iter(words)] * 3, strict=True)
+    ]
 
 
 def main(settings: Settings, argv: list[str]) -> int:
@@ -60,18 +81,11 @@ def main(settings: Settings, argv: list[str]) -> int:
             accept(settings, args.claims, args.may_be_empty)
         case "restore":
             restic, volume = Restic(settings.volumes_repository), Volume(settings, args.folder)
-            wish = Wish(args.folder, args.claim, args.home, args.before, args.snapshot, args.in_use)
             with locked(settings):
-                copy = volume_restore.restore(settings, restic, volume, wish)
+                copy = volume_restore.restore(settings, restic, volume, *wishes(args))
             print(f"{args.claim} has its data of snapshot {copy.snapshot.short_id}")
         case "plan":
-            if len(args.volumes) % 3:
-                raise Failure("plan needs FOLDER, CLAIM and HOME of each volume", 2)
-            wishes = [
-                Wish(folder, claim, home, args.before, args.snapshot, args.in_use)
-                for folder, claim, home in zip(*[iter(args.volumes)] * 3, strict=True)
-            ]
-            print(json.dumps(plan(settings, wishes)))
+            print(json.dumps(plan(settings, wishes(args))))
         case "keep":
             restic, tags = Restic(settings.volumes_repository), [f"{REPLACED}/{args.claim}"]
             made = restic.backup(
@@ -115,7 +129,7 @@ def back_up(settings: Settings, folders: list[str], allow_anew: bool, verify: bo
                     raise Failure(f"{volume.path} is no folder")
                 volume_restore.save_replaced(settings, restic, volume)
                 if anew:
-                    print(_two_ways(settings, volume), file=sys.stderr)
+                    print(two_ways(settings, volume), file=sys.stderr)
                     undecided += [] if allow_anew else [name]
             except (Failure, OSError) as error:
                 print(f"{name}: {error}", file=sys.stderr)
@@ -134,12 +148,12 @@ def _newest(settings: Settings, restic: Restic, volume: Volume) -> str:
     return max(own, key=lambda copy: (copy.time <= now, copy.time)).snapshot.id
 
 
-def _two_ways(settings: Settings, volume: Volume) -> str:
+def two_ways(settings: Settings, volume: Volume, program: str = "volumes") -> str:
     return (
         f"{volume.claim} is empty or began anew, and its backups have other data. It was saved "
         "apart from them. Get the old data back with deploys/restore_volumes.py (docs/volumes.md), "
         f"or keep the new data, on {settings.machine}: "
-        f"sudo /usr/local/lib/homelab/volumes accept {volume.claim}"
+        f"sudo /usr/local/lib/homelab/{program} accept {volume.claim}"
     )
 
 

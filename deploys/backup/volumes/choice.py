@@ -67,7 +67,7 @@ class Request:
             volume
             for volume in volumes
             if self.namespace in ("", "all", volume.namespace)
-            and (not self.machine or volume.home in ("", self.machine))
+            and (not self.machine or (volume.home in ("", self.machine) and not volume.in_ceph))
             and (not claims or str(volume) in claims)
         ]
         named = self.namespace or self.machine or self.claim or self.only

@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from deploys.backup.programs import ceph_files
 from deploys.backup.volumes.names import VOLUMES
 from homelab.site import derived
 from homelab.site.model import Site
@@ -31,6 +32,11 @@ class Volume:
     @property
     def lost(self) -> bool:
         return self.machine != self.home
+
+    @property
+    def in_ceph(self) -> bool:
+        """Then its machine is the one that backs it up."""
+        return self.folder.startswith(ceph_files.PREFIX)
 
     def __str__(self) -> str:
         return f"{self.namespace}/{self.name}"
@@ -63,6 +69,16 @@ def find_volumes(site: Site, items: Sequence[Mapping[str, Any]]) -> list[Volume]
         policy = spec.get("persistentVolumeReclaimPolicy", "Delete")
         found.append(Volume(namespace, name, folder, home, machine, claim, policy))
     return found
+
+
+def find_in_ceph(machine: str, items: Sequence[Mapping[str, Any]]) -> list[Volume]:
+    """The volumes of CephFS, which ``machine`` backs up."""
+    claims = {i["metadata"]["uid"]: i for i in items if i["kind"] == "PersistentVolumeClaim"}
+    return [
+        Volume(one.claim["namespace"], one.claim["name"], one.folder, machine, machine, claim)
+        for one in ceph_files.subvolumes(items)
+        if (claim := claims.get(one.claim.get("uid")))
+    ]
 
 
 def _owns_its_volume(claim: Mapping[str, Any], items: Sequence[Mapping[str, Any]]) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from deploys.backup.programs.ceph_files import PREFIX
 from homelab.documents import job
 
 NAME = "homelab-volumes"
@@ -11,3 +12,8 @@ PROGRAM = "/usr/local/lib/homelab/volumes"
 VOLUMES = "/var/lib/local-path"  # of the StorageClass in platform/storage
 UNITS = job.UNITS
 TIMER = f"{NAME}.timer"
+
+
+def program_for(folder: str) -> str:
+    """The command that plans, restores, keeps and accepts this volume."""
+    return "/usr/local/lib/homelab/ceph-volumes" if folder.startswith(PREFIX) else PROGRAM

@@ -12,7 +12,7 @@ from pyinfra import state
 from pyinfra.api import StringCommand, operation
 from pyinfra.api.exceptions import DeployError
 
-from deploys.backup.volumes.names import PROGRAM, VOLUMES
+from deploys.backup.volumes.names import PROGRAM, VOLUMES, program_for
 from homelab import shell
 from operations.kubeadm import KUBECTL
 from operations.step import AGAIN, fail_unanswered, or_else, step_script
@@ -42,7 +42,7 @@ def restore_volumes(
     """
     for volume, snapshot in zip_longest(volumes, snapshots):
         exactly = ("--snapshot", snapshot) if snapshot else ()
-        restore = shlex.join((PROGRAM, "restore", *volume, before, *exactly))
+        restore = shlex.join((program_for(volume[0]), "restore", *volume, before, *exactly))
         yield StringCommand(step_script(or_else(restore, f"echo {shlex.quote(STOPPED)}")))
 
 
@@ -100,8 +100,9 @@ def back_up(advice: str, verify: bool = False) -> Generator[StringCommand, None,
 def save_replaced(folders: Mapping[str, str]) -> Generator[StringCommand, None, None]:
     """Save ``folders`` whose pods have ended, so that only their id restores them."""
     for folder, claim in folders.items():
-        keep = shlex.join((PROGRAM, "keep", folder, claim))
-        script = f"[ ! -d {VOLUMES}/{shlex.quote(folder)} ] || {keep}"
+        keep = shlex.join((program_for(folder), "keep", folder, claim))
+        is_local = program_for(folder) == PROGRAM
+        script = f"[ ! -d {VOLUMES}/{shlex.quote(folder)} ] || {keep}" if is_local else keep
         yield StringCommand(step_script(or_else(script, f"echo {shlex.quote(STOPPED)}")))
 
 

@@ -14,13 +14,14 @@ from gevent.lock import RLock
 from pyinfra import host, logger
 from pyinfra.api.exceptions import DeployError
 
-from deploys.backup.documents import PACKAGE, VOLUMES_FOLDER, command
+from deploys.backup.documents import PACKAGE, VOLUMES_FOLDER
 from deploys.backup.programs.volume_records import saved_as
 from deploys.backup.programs.volume_restore import SPARE
 from deploys.backup.volumes import reading
 from deploys.backup.volumes.choice import KEYS, Choice, Database, Request, choose, has_data
 from deploys.backup.volumes.claims import Volume
 from deploys.backup.volumes.missing import refuse_dropped
+from deploys.backup.volumes.names import program_for
 from deploys.run import this_run
 from operations.run import Run
 
@@ -61,7 +62,7 @@ def read_request() -> Request:
 
 
 def _make_plan(request: Request, run: Run) -> Plan:
-    volumes = reading.volumes(run.site, run.anchor.name)
+    volumes = reading.volumes(run.site, run.anchor.name, with_ceph=True)
     refuse_dropped(run, request.select(volumes))
     missing = reading.missing(volumes)
     choice = choose(request, volumes, missing, reading.databases(run.anchor.name, volumes))
@@ -98,6 +99,8 @@ def _choose_snapshots(
     offers = {volume.folder: _offer(request, choice, volume) for volume in choice.volumes}
     grown = Counter[str]()
     for volume in (one for one in choice.volumes if not offers[one.folder]["problem"]):
+        if volume.in_ceph:  # it needs no room on the machine
+            continue
         offer = offers[volume.folder]
         needed = grown[volume.machine] + offer["snapshot"]["bytes"]
         if (lack := needed + SPARE - offer["free_bytes"]) > 0:
@@ -137,7 +140,7 @@ def _offer(request: Request, choice: Choice, volume: Volume) -> Offer:
     for repair in choice.repairs:
         if list(repair.database.instances[repair.kept]) == [volume]:
             sources += [other for other in repair.database.volumes if other != volume]
-    words = [command("volumes"), "plan", *(["--in-use"] if request.allow else [])]
+    words = [program_for(volume.folder), "plan", *(["--in-use"] if request.allow else [])]
     words += [*(["--snapshot", request.snapshot] if request.snapshot else []), request.before]
     for source in sources:
         words += [volume.folder, request.source or saved_as(source.folder), source.home]
@@ -155,7 +158,7 @@ def _time(offer: Offer) -> datetime:
 
 def _describe(plan: Plan) -> Iterator[str]:
     for volume in plan.choice.volumes:
-        where = f"{volume} on {volume.machine}"
+        where = f"{volume} in Ceph" if volume.in_ceph else f"{volume} on {volume.machine}"
         if plan.request.start:
             yield f"{where}: STARTS EMPTY"
             continue

@@ -12,9 +12,10 @@ from pyinfra import host, inventory
 from pyinfra.api import StringCommand
 from pyinfra.api.exceptions import DeployError
 
+from deploys.backup.documents import saves_ceph
 from deploys.backup.programs.volume_records import PRIVATE
 from deploys.backup.volumes.choice import Database, label
-from deploys.backup.volumes.claims import Volume, find_volumes
+from deploys.backup.volumes.claims import Volume, find_in_ceph, find_volumes
 from deploys.backup.volumes.names import VOLUMES
 from homelab.site.model import Site
 from operations.kubeadm import OWN_KUBECTL
@@ -47,9 +48,11 @@ def ask_json(machine: str, what: str, command: str, seconds: int = ANSWER_S) -> 
         raise DeployError(f"{machine}: could not {what}: {text[:80]!r} is not JSON") from None
 
 
-def volumes(site: Site, anchor: str) -> list[Volume]:
+def volumes(site: Site, anchor: str, with_ceph: bool = False) -> list[Volume]:
     get = f"{GET} persistentvolumeclaims,persistentvolumes --all-namespaces -o json"
-    return find_volumes(site, ask_json(anchor, "list the cluster's volumes", get)["items"])
+    items = ask_json(anchor, "list the cluster's volumes", get)["items"]
+    plane = saves_ceph(site) if with_ceph else None
+    return find_volumes(site, items) + (find_in_ceph(plane.name, items) if plane else [])
 
 
 def databases(anchor: str, found: Sequence[Volume]) -> list[Database]:
@@ -76,6 +79,7 @@ def left_out(machine: str) -> list[str]:
 
 def missing(found: Sequence[Volume]) -> list[Volume]:
     """The volumes whose machine is gone, or does not have their folder."""
+    found = [volume for volume in found if not volume.in_ceph]
     there = {name: folders(name) for name in {one.home for one in found if not one.lost}}
     return [volume for volume in found if volume.folder not in there.get(volume.home, ())]
 

@@ -8,12 +8,12 @@ import time
 from pyinfra import host
 from pyinfra.api.exceptions import DeployError
 
-from deploys.backup.documents import command
 from deploys.backup.programs.volume_records import saved_as
 from deploys.backup.volumes import operations as steps
 from deploys.backup.volumes import reading
 from deploys.backup.volumes.choice import Repair
 from deploys.backup.volumes.claims import Volume, persistent_volume
+from deploys.backup.volumes.names import program_for
 from deploys.backup.volumes.plan import Plan
 from homelab.site.model import Machine
 from operations.run import Run
@@ -91,7 +91,7 @@ def _await_clones(plan: Plan) -> None:
             time.sleep(5)
         # A clone may have its predecessor's name; the backup would take it for a loss of data.
         for volume in clones if _has_backup(run) else ():
-            accept = shlex.join([command("volumes"), "accept", str(volume)])
+            accept = shlex.join([program_for(volume.folder), "accept", str(volume)])
             reading.ask(volume.machine, f"accept the new {volume}", accept, reading.LIMIT_S)
 
 
@@ -99,7 +99,7 @@ def _clones(run: Run, repair: Repair) -> list[Volume] | None:
     """The database's new volumes; None until its dropped instances are replaced and healthy."""
     old, anchor = repair.database, run.anchor.name
     dropped = {volume.folder for name in repair.dropped for volume in old.instances[name]}
-    for now in reading.databases(anchor, reading.volumes(run.site, anchor)):
+    for now in reading.databases(anchor, reading.volumes(run.site, anchor, with_ceph=True)):
         whole = len({*now.healthy} & {*now.instances}) >= now.size
         if str(now) == str(old) and whole and not dropped & {v.folder for v in now.volumes}:
             return [v for v in now.volumes if v.folder not in {one.folder for one in old.volumes}]

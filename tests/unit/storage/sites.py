@@ -20,3 +20,15 @@ def view_of(site):
     """Of its last machine, before the first deploy."""
     machine = site.machines[-1]
     return View(site, machine, parse(bare(site, machine)), {})
+
+
+def ceph_volume(number=1, phase="Bound", **attributes):
+    """The PersistentVolume of photos/data in CephFS."""
+    own = {"fsName": "files", "subvolumePath": f"/volumes/csi/csi-vol-{number}/inner"}
+    csi = {"driver": "rook-ceph.cephfs.csi.ceph.com", "volumeAttributes": own | attributes}
+    return {
+        "kind": "PersistentVolume",
+        "metadata": {"name": f"pvc-{number}", "creationTimestamp": "2020-01-01T00:00:00Z"},
+        "spec": {"csi": csi, "claimRef": {"namespace": "photos", "name": "data", "uid": "1"}},
+        "status": {"phase": phase},
+    }

@@ -1,0 +1,207 @@
+"""Back up and restore the volumes of the StorageClass ceph-files, on a control plane."""
+
+from __future__ import annotations
+
+import argparse
+import errno
+import json
+import os
+import stat
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from datetime import datetime
+from pathlib import Path
+
+from . import NO_RETRY, Failure, ceph_files, volume_backup, volume_reader, volume_restore, volumes
+from . import volume_files as files
+from .ceph_files import Subvolume
+from .restic import Restic
+from .settings import Settings
+from .volume_records import Record, Volume, locked, saved_as
+from .volume_repository import read_back
+from .volume_snapshots import REPLACED, Copy, Wish
+
+COMMAND = "ceph-volumes"
+
+
+class CephVolume(Volume):
+    """``path`` shows a snapshot of ``live``. The record is beside the data, out of pods' reach."""
+
+    def __init__(self, settings: Settings, source: Subvolume, top: Path) -> None:
+        super().__init__(settings, source.folder)
+        self.settings, self.source, self.base = settings, source, top / source.group / source.name
+        self.live, self.private = self.base / source.inner, self.base / "homelab"
+        self.unfinished = self.private / "restoring"
+
+    def made(self) -> float:
+        about = self.source.volume["metadata"]
+        return datetime.fromisoformat(about["creationTimestamp"]).timestamp()
+
+    def _file(self, folder: Path) -> Path:
+        return self.private / "record.json"
+
+    @contextmanager
+    def frozen(self) -> Iterator[None]:
+        with ceph_files.frozen(self.settings, self.source, self.base, self.path):
+            yield
+
+
+def parser() -> argparse.ArgumentParser:
+    top, add = volumes.shared_parser(COMMAND, __doc__)
+    add("backup", help="one snapshot of each volume; the default")
+    return top
+
+
+def main(settings: Settings, argv: list[str]) -> int:
+    args = parser().parse_args(argv or ["backup"])
+    if not settings.ceph:
+        raise Failure("only the first control plane of a site with data_disks backs up Ceph")
+    work = settings.state / COMMAND  # the backup of local-path may run at the same time
+    work.mkdir(0o700, exist_ok=True)
+    settings = replace(settings, volumes=work, run=work)
+    restic = Restic(settings.volumes_repository)
+    if args.command == "plan":
+        print(json.dumps([plan(settings, restic, wish) for wish in volumes.wishes(args)]))
+        return 0
+    ceph_files.own_mounts()
+    with locked(settings):
+        match args.command:
+            case "backup":
+                back_up(settings, restic)
+            case "accept":
+                for claim in args.claims:
+                    with _opened(settings, claim) as volume, volume.frozen():
+                        volume_backup.accept(volume, args.may_be_empty)
+                        volume.unfinished.unlink(missing_ok=True)
+                    print(f"{claim} goes on with its present data, from its next backup on")
+            case "keep":
+                with _opened(settings, args.folder) as volume, volume.frozen():
+                    _keep(restic, volume)
+            case "restore":
+                with _opened(settings, args.folder) as volume:
+                    copy = restore(restic, volume, *volumes.wishes(args))
+                print(f"{args.claim} has its data of snapshot {copy.snapshot.short_id}")
+    return 0
+
+
+def _named(settings: Settings, name: str) -> Subvolume:
+    for one in ceph_files.listed(settings):
+        if name in (one.folder, saved_as(one.folder)):
+            return one
+    raise Failure(f"{name} is no volume of ceph-files")
+
+
+@contextmanager
+def _opened(settings: Settings, name: str) -> Iterator[CephVolume]:
+    source = _named(settings, name)
+    with ceph_files.mounted(settings, source) as top:
+        yield CephVolume(settings, source, top)
+
+
+def back_up(settings: Settings, restic: Restic) -> None:
+    """The failure of one volume does not cost the others their backup."""
+    found, codes = ceph_files.listed(settings), dict[str, int]()
+    for system in sorted({one.attributes["fsName"] for one in found}):
+        together = [one for one in found if one.attributes["fsName"] == system]
+        with ceph_files.mounted(settings, together[0]) as top:
+            for volume in (CephVolume(settings, one, top) for one in together):
+                try:
+                    _save(restic, volume)
+                except (Failure, OSError) as error:
+                    print(f"{volume.claim}: {error}", file=sys.stderr)
+                    codes[volume.claim] = getattr(error, "code", 1)
+    if codes:
+        left = " ".join(codes)
+        raise Failure(f"no complete backup on {settings.machine} of: {left}", min(codes.values()))
+
+
+def _save(restic: Restic, volume: CephVolume) -> None:
+    if volume.unfinished.exists():
+        raise Failure("its restore was interrupted: start the same command again", NO_RETRY)
+    with volume.frozen():
+        if volume_backup.back_up(volume.settings, restic, volume).anew:
+            raise Failure(volumes.two_ways(volume.settings, volume, COMMAND), NO_RETRY)
+
+
+def plan(settings: Settings, restic: Restic, wish: Wish) -> dict[str, object]:
+    """As :func:`volumes.plan`. Nothing is mounted."""
+    about = json.loads(ceph_files.ask(settings, "info", _named(settings, wish.folder)))
+    row = {"folder": wish.folder, "claim": wish.claim, "present_bytes": about["bytes_used"]}
+    try:
+        copy = _choose(restic, Volume(settings, wish.folder), wish, about["bytes_quota"])
+    except volume_restore.Refused as refusal:
+        return row | {"snapshot": None, "problem": str(refusal)}
+    return row | {"snapshot": copy.to_json(), "problem": ""}
+
+
+def _choose(restic: Restic, volume: Volume, wish: Wish, quota: int | str) -> Copy:
+    found, doubt = volume_restore.listed(restic, wish.snapshot)
+    if doubt:
+        raise volume_restore.Refused(f"{doubt}. Or name a snapshot, with --snapshot ID")
+    copy = volume_restore.find(restic, found, volume, wish)
+    if isinstance(quota, int) and (size := copy.bytes or 0) > quota:  # or it is "infinite"
+        raise volume_restore.Refused(f"{volume.claim} is too small: let it request {size} bytes")
+    return copy
+
+
+def restore(restic: Restic, volume: CephVolume, wish: Wish) -> Copy:
+    """CephFS can't swap two folders. So the data is replaced in place, but only when both the old
+    and the new data were read from the repository."""
+    quota = json.loads(ceph_files.ask(volume.settings, "info", volume.source))["bytes_quota"]
+    _require_unused(volume)
+    with volume.frozen():
+        old, copy = volume.read() or Record(), _choose(restic, volume, wish, quota)
+        read_back(restic, copy.snapshot.id)
+        _require_one_folder(restic, copy)
+        _keep(restic, volume)
+    _require_unused(volume)
+    volume.private.mkdir(exist_ok=True)
+    with volume.unfinished.open("w") as mark:
+        os.fsync(mark.fileno())
+    (scratch := volume.path.with_name(".restore")).mkdir(exist_ok=True)
+    with ceph_files.shown(volume.live, target := scratch / copy.folder):
+        _empty(target)
+        restic.restore(copy.snapshot.id, scratch, "--verify")
+        files.flush(target)
+    volume.write(replace(old, series=copy.series, anew=False, had_data=bool(copy.bytes)))
+    volume.unfinished.unlink()
+    return copy
+
+
+def _require_unused(volume: CephVolume) -> None:
+    if pods := ceph_files.users(volume.settings, volume.source):
+        raise Failure(f"pods still use the volume of {volume.claim}: {', '.join(pods)}")
+
+
+def _require_one_folder(restic: Restic, copy: Copy) -> None:
+    """Anything else would be restored beside the volume."""
+    _, *lines = restic.run("--no-lock", "ls", "--json", copy.snapshot.id, "/").splitlines()
+    if [(one["name"], one["type"]) for one in map(json.loads, lines)] != [(copy.folder, "dir")]:
+        raise Failure(f"snapshot {copy.snapshot.short_id} does not hold the folder of one volume")
+
+
+def _keep(restic: Restic, volume: CephVolume) -> None:
+    """Save the frozen volume as replaced data, and read it back."""
+    found = files.survey(volume.path)
+    if found.entries:
+        tags = [f"{REPLACED}/{volume.claim}", f"bytes={found.bytes}"]
+        with volume_reader.opened(volume.settings, restic, volume.path, tags, found.caches) as one:
+            read_back(restic, one.read())
+
+
+def _empty(top: Path) -> None:
+    """What backups leave out stays."""
+    folders = []
+    for entry in (one for one in files.walk(top) if one.cache is None):
+        if stat.S_ISDIR(entry.status.st_mode):
+            folders.append(top / entry.folder / entry.name)
+        else:
+            os.unlink(entry.name, dir_fd=entry.parent)
+    for folder in reversed(folders):
+        try:
+            folder.rmdir()
+        except OSError as error:
+            if error.errno != errno.ENOTEMPTY:
+                raise

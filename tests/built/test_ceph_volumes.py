@@ -1,0 +1,131 @@
+"""The backup of CephFS on bad days, by a real restic. Ceph is a folder here, and its snapshot a
+copy; the suite rook-lab has the real one."""
+
+import json
+import os
+import shutil
+from contextlib import nullcontext
+from dataclasses import replace
+
+import pytest
+
+from deploys.backup.programs import NO_RETRY, Failure, ceph_files, ceph_volumes
+from deploys.backup.programs.restic import Restic
+from tests.unit.backup.repositories import machine
+from tests.unit.backup.volume_machine import CLAIM, TAG, Worker, content
+from tests.unit.storage.sites import ceph_volume
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="it mounts folders")
+OLD, NEW = {"a/file": "old"}, {"b/other": "new"}
+
+
+class Plane(Worker):
+    def __init__(self, top):
+        super().__init__(replace(machine(top, "cp1"), ceph=("ceph",)))
+        self.top, self.pods, self.quota = top / "cephfs", [], "infinite"
+
+    def provision(self, number, texts):
+        self.volume = ceph_volume(number)
+        self.folder = self.top / f"csi/csi-vol-{number}/inner"
+        self.restore = ("restore", f"ceph-pvc-{number}_photos_data", CLAIM, "cp1", "9999-12-31")
+        self.write(texts)
+
+    def rewrite(self, texts):
+        shutil.rmtree(self.folder)
+        self.folder.mkdir()
+        self.write(texts)
+
+    def kubectl(self, settings, verb, kind, *words):
+        return json.dumps({"items": self.pods if kind == "pods" else [self.volume]})
+
+    def ask(self, settings, verb, one, name=""):
+        snapshots = self.folder.with_name(".snap")
+        if verb == "info":
+            return json.dumps({"bytes_used": 3, "bytes_quota": self.quota})
+        if verb == "snapshot create":
+            shutil.copytree(self.folder, snapshots / name / "inner", symlinks=True)
+        if verb == "snapshot rm":
+            shutil.rmtree(snapshots / name)
+        return json.dumps([{"name": path.name} for path in snapshots.glob("*")])
+
+    def command(self, *argv):
+        return ceph_volumes.main(self.settings, list(argv))
+
+
+@pytest.fixture
+def plane(tmp_path, monkeypatch):
+    plane = Plane(tmp_path)
+    monkeypatch.setattr(ceph_files, "kubectl", plane.kubectl)
+    monkeypatch.setattr(ceph_files, "ask", plane.ask)
+    monkeypatch.setattr(ceph_files, "mounted", lambda *_: nullcontext(plane.top))
+    monkeypatch.setattr(ceph_files, "own_mounts", lambda: None)
+    plane.provision(1, OLD)
+    plane.command()
+    return plane
+
+
+def test_a_restore_keeps_caches_follows_no_link_and_can_be_undone(plane, tmp_path):
+    cache = {"b/films/CACHEDIR.TAG": TAG, "b/films/one": "long"}
+    plane.rewrite(NEW | cache)
+    (outside := tmp_path / "outside").mkdir()
+    (outside / "file").write_text("the machine's")
+    (plane.folder / "a").symlink_to(outside)
+    plane.command(*plane.restore)
+    assert (content(plane.folder), content(outside)) == (OLD | cache, {"file": "the machine's"})
+    plane.command(*plane.restore, "--snapshot", plane.asks("list")[-1]["id"])
+    assert content(plane.folder) == NEW | cache
+
+
+def test_the_volume_of_a_new_ceph_gets_the_old_data_also_after_a_night(plane):
+    plane.provision(2, NEW)
+    with pytest.raises(Failure, match=CLAIM) as failed:
+        plane.command()
+    assert failed.value.code == NO_RETRY
+    plane.command(*plane.restore)
+    plane.command()
+    assert content(plane.folder) == OLD
+    assert plane.kinds() == ["consistent", "anew", "replaced", "consistent"]
+
+
+def test_an_emptied_volume_counts_only_when_it_is_accepted(plane):
+    plane.rewrite({})
+    with pytest.raises(Failure, match=CLAIM):
+        plane.command()
+    plane.command("accept", CLAIM)
+    plane.command()
+    assert plane.kinds() == ["consistent", "anew", "consistent"]
+
+
+def test_half_of_a_restore_is_never_the_newest_backup(plane, monkeypatch):
+    def half(*_):
+        plane.write({"a/file": "o"})
+        raise Failure("no power")
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Restic, "restore", half)
+        with pytest.raises(Failure, match="no power"):
+            plane.command(*plane.restore)
+    with pytest.raises(Failure, match=CLAIM):
+        plane.command()
+    plane.command(*plane.restore)
+    assert content(plane.folder) == OLD
+
+
+def test_a_refused_restore_changes_nothing(plane):
+    plane.rewrite(NEW)
+    plane.quota = 2
+    with pytest.raises(Failure, match="too small"):
+        plane.command(*plane.restore)
+    spec = {"volumes": [{"persistentVolumeClaim": {"claimName": "data"}}]}
+    plane.quota, plane.pods = 3, [{"metadata": {"name": "album"}, "status": {}, "spec": spec}]
+    with pytest.raises(Failure, match=r"pods still use .*album"):
+        plane.command(*plane.restore)
+    assert content(plane.folder) == NEW
+
+
+def test_only_the_snapshots_of_killed_runs_are_deleted_in_ceph(plane):
+    snapshots = plane.folder.with_name(".snap")
+    for name in ("homelab-backup-1", "mine"):
+        (snapshots / name).mkdir()
+    plane.command()
+    assert [path.name for path in snapshots.iterdir()] == ["mine"]
