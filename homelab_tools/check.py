@@ -102,6 +102,8 @@ def conclusion(site: Site, file: str) -> tuple[str, str]:
         )
     if 0 < (count := sum(bool(machine.data_disks) for machine in site.machines)) < 3:
         valid += f" Warning: Ceph's three copies need data_disks on three machines, not on {count}."
+    if count and not site.platform:
+        valid += " Warning: without a platform, you must install Rook yourself: docs/ceph.md."
     tainted = [m for m in site.machines if any(":No" in taint for taint in m.taints)]
     if names := ", ".join(machine.name for machine in tainted if machine.data_disks):
         valid += (

@@ -74,7 +74,8 @@ def list_all() -> list[Disk]:
             sector=int(item["log-sec"]),
         )
         for item in listed["blockdevices"]
-        if item["type"] == "disk" and item["size"]
+        # A rule of udev may give a loop device a serial, and then the rules for Ceph link it too.
+        if item["size"] and (item["type"] == "disk" or (item["type"] == "loop" and item["serial"]))
     ]
 
 

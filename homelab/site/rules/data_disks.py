@@ -46,13 +46,3 @@ def data_disk_role(site: Site) -> Iterator[Fault]:
             problem = "are on a machine that runs no pods of Ceph"
             fix = 'add "worker" to its roles, or remove data_disks'
             yield Fault(f"{path}.data_disks", machine.data_disks, problem, fix)
-
-
-@rule
-def data_disk_platform(site: Site) -> Iterator[Fault]:
-    """Argo CD installs Ceph."""
-    with_disks = [(path, one.data_disks) for path, one in machines(site) if one.data_disks]
-    if with_disks and site.platform is None:
-        path, disks = with_disks[0]
-        fix = "declare platform=Platform(…): docs/platform.md"
-        yield Fault(f"{path}.data_disks", disks, "need Ceph, which Argo CD installs", fix)

@@ -146,3 +146,8 @@ def test_the_mounts_of_ceph_are_found(tmp_path):
     assert subprocess.check_output(["sh", "-c", script], cwd=tmp_path) == b"/k/files\n"
     (tmp_path / "rbd/devices/0").mkdir(parents=True)
     assert subprocess.check_output(["sh", "-c", script], cwd=tmp_path) == b"/k/files\n0\n"
+
+
+def test_check_warns_if_no_argo_cd_installs_rook():
+    assert "install Rook" not in conclusion(with_ceph(), "site.py")[0]
+    assert "install Rook" in conclusion(with_ceph().replace(platform=None), "site.py")[0]

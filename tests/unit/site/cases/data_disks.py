@@ -27,5 +27,4 @@ CASES: list[Case] = [
     ("data-disk-twice", f"{DISKS}[1]", {DISKS: ("S3Z9 NB0K", "s3z9_nb0k"), **ARGO_CD}),
     ("data-disk-twice", f"{DISKS}[0]", {DISKS: ("S3Z9",), f"{M0}.disk": "s3z9", **ARGO_CD}),
     ("data-disk-role", DISKS, {DISKS: ("S3Z9",), f"{M0}.roles": ("control_plane",), **ARGO_CD}),
-    ("data-disk-platform", DISKS, {DISKS: ("S3Z9",)}),
 ]

@@ -1,0 +1,128 @@
+"""Rook and Ceph from the starter's folder, without Argo CD: docs/ceph.md."""
+
+import base64
+import json
+import time
+from itertools import pairwise
+
+import pytest
+
+from deploys.backup.timers import CEPH_VOLUMES
+from homelab_tools.lab.paths import REPO
+from operations.ceph import spare_script
+from tests.e2e.support.drift import drift, until_clean
+from tests.e2e.support.maintenance import cordoned, offer_update, own_sources
+from tests.e2e.support.power import boots, starting_again
+from tests.e2e.support.pyinfra import changes, deploy, without_gates
+from tests.e2e.support.rook import NEEDS, Rook
+from tests.unit.docs_pages import fences
+
+pytestmark = [NEEDS.mark, pytest.mark.usefixtures("healthy"), pytest.mark.long]
+
+
+@pytest.fixture(scope="module")
+def lab(rig):
+    lab = Rook(rig)
+    NEEDS.load(rig.lab)
+    try:
+        lab.plug_disks()
+        lab.deploy()
+        lab.apply_starter()
+        lab.wait_until_whole()
+        lab.start_writer()
+        yield lab
+    finally:
+        lab.unplug_disks()
+
+
+def assert_has(lab, confirmed):
+    """The volume has these records, and no number is missing or there twice."""
+    rows = [line.split() for line in lab.in_writer("cat /data/records").splitlines()]
+    assert [int(number) for number, _ in rows] == list(range(1, len(rows) + 1))
+    assert len({one.number for one in confirmed}) == len(confirmed) > 0
+    assert [one for one in confirmed if [str(one.number), one.node] not in rows] == []
+
+
+def test_a_bucket_keeps_an_object_and_drift_says_that_it_has_no_backup(rig, lab):
+    (claims,) = (one.text for one in fences(REPO / "docs/ceph.md") if one.info == "yaml")
+    lab.apply(claims.split("---")[1])
+    phase = "get objectbucketclaim archive -o jsonpath={.status.phase}"
+    lab.until("the bucket", lambda: lab.kubectl(phase) != "Bound", 600)
+    place, keys = json.loads(lab.kubectl("get configmap,secret archive -o json"))["items"]
+    user = ":".join(base64.b64decode(value).decode() for _, value in sorted(keys["data"].items()))
+    url = "http://{BUCKET_HOST}:{BUCKET_PORT}/{BUCKET_NAME}/page".format(**place["data"])
+    curl = f"-n rook-ceph exec -i deployment/rook-ceph-tools -- curl -sS {url} -K -"
+    signed = f"{curl} -f --aws-sigv4 aws:amz:us-east-1:s3 -H x-amz-content-sha256:UNSIGNED-PAYLOAD"
+    login = f"<<'END'\nuser = \"{user}\"\nEND"
+    lab.kubectl(f"{signed} -X PUT -H content-type:text/plain -d kept {login}")
+    assert lab.kubectl(f"{signed} {login}") == "kept"
+    assert "AccessDenied" in lab.kubectl(f"{curl} </dev/null")
+    found = drift(rig, inventory=str(lab.inventory)).findings
+    said = [one["actual"] for one in found if one["id"].startswith("ceph.no-backup")]
+    assert said == ["none of default/archive"]
+    lab.kubectl("delete objectbucketclaim archive")
+
+
+def test_the_pod_of_a_dead_machine_goes_on_with_every_synced_record(rig, lab, record_property):
+    lab.wait_until_whole()
+    dead = lab.next_record().node
+    (other,) = set(rig.workers) - {dead}
+    died = time.time()
+    rig.lab.kill(dead)
+    try:
+        seconds = round(lab.next_record(without=dead).at - died)
+        guard = rig.lab.run_on(rig.control_planes[0], spare_script(other, 0), 120)
+    finally:
+        rig.lab.start(dead)
+    record_property("seconds", seconds)
+    print(f"the next record was synced after {seconds} s")
+    lab.wait_until_whole()
+    assert_has(lab, lab.confirmed())
+    assert (guard.returncode, "not enough monitors" in guard.stderr) == (1, True), guard.stderr
+    assert seconds <= 180
+
+
+def test_all_machines_are_updated_and_reboot_under_writes(rig, lab, record_property):
+    before, began = boots(rig), lab.next_record().at
+    with own_sources(rig), starting_again(rig):
+        for name in rig.nodes:
+            offer_update(rig, name)
+        said = lab.run("patch")
+    assert all(f"Ceph can spare {name}" in said for name in rig.nodes)
+    assert not before.items() & boots(rig).items()
+    assert cordoned(rig) == set()
+    lab.wait_until_whole()
+    lab.next_record()
+    assert_has(lab, confirmed := lab.confirmed())
+    pause = max(b.at - a.at for a, b in pairwise(confirmed) if a.at >= began)
+    record_property("seconds", pause)
+    print(f"the longest pause between two records: {pause} s")
+    assert pause <= 180
+
+
+def test_a_volume_is_saved_under_writes_and_restored(rig, lab):
+    plane = rig.control_planes[0]
+    lab.in_writer("cd /data; echo yesterday >mood; chown 7:8 mood; sync mood; ln -sfn /etc link")
+    confirmed = lab.confirmed()
+    rig.root(plane, f"systemctl start {CEPH_VOLUMES.name}", 400)
+    lab.in_writer("cd /data; rm mood link records; echo today >later")
+    assert "OVERWRITES" in lab.run("restore_volumes", "namespace=records")
+    lab.next_record()
+    assert_has(lab, confirmed)
+    found = lab.in_writer("cd /data; ls; cat mood; stat -c %u:%g mood; readlink link")
+    assert found.split() == ["link", "mood", "records", "yesterday", "7:8", "/etc"]
+    replaced = "/usr/local/lib/homelab/restic-volumes ls --tag replaced/records/data latest"
+    assert "_records_data/later\n" in rig.root(plane, replaced)
+    assert "homelab-backup" not in lab.kubectl("-n rook-ceph get pods,pvc,pv")
+    (volume,) = lab.ceph("fs subvolume ls files csi")
+    assert lab.ceph(f"fs subvolume snapshot ls files {volume['name']} csi") == []
+
+
+def test_drift_is_clean(rig, lab):
+    assert until_clean(rig, 120, inventory=str(lab.inventory)).findings == ()
+
+
+def test_a_second_deploy_changes_nothing(rig, lab):
+    again = deploy(rig, "again", "--json", inventory=lab.inventory)
+    assert again.returncode == 0, again.output[-3000:]
+    assert without_gates(changes(again).made) == set()
