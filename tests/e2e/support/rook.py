@@ -125,6 +125,7 @@ def for_containers(objects: list[Any]) -> list[Any]:
     cluster = named["CephCluster", "rook-ceph"]["spec"]
     del cluster["storage"]["devicePathFilter"]  # Rook takes a loop device only by its name
     cluster["storage"]["devices"] = [{"name": f"{LINKS}/{SERIAL}"}]
+    cluster["monitoring"] = {"metricsDisabled": True}  # an image from Debian has no ceph-exporter
     seldom = {"probe": {"periodSeconds": 120, "timeoutSeconds": 30}}  # each starts Python
     cluster["healthCheck"]["livenessProbe"] = dict.fromkeys(("mon", "mgr", "osd"), seldom)
     named["CephFilesystem", "files"]["spec"]["metadataServer"]["livenessProbe"] = seldom
