@@ -115,7 +115,8 @@ def _overview(results: Results, pictures: str) -> list[str]:
         *_dmz(str(results.settings.get("dmz", ""))),
         *_head("fault", "runs", *HEADLINE),
     ]
-    for fault in (one for one in results.faults if one.name in MAIN or missed_aims(one)):
+    shown = [one for one in results.faults if one.name in MAIN or missed_aims(one)]
+    for fault in shown or results.faults:
         cells = (_cell(fault, figure, short=True) for figure in HEADLINE)
         lines.append(_row(_title(fault, pictures), len(fault.runs), *cells))
     return [*lines, ""]
