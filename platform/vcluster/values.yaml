@@ -24,6 +24,9 @@ vcluster:
     toHost:  # with endpoints of their own, a friend's Services could lead to your applications
       endpoints: {enabled: false}
       endpointSlices: {enabled: false}
+  rbac:
+    role:  # it still watches its own, and would not start without this
+      extraRules: [{apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch]}]
   policies:
     resourceQuota:  # for the friend's pods and the control plane together
       enabled: true

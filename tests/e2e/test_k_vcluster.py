@@ -266,7 +266,7 @@ def test_the_friends_pods_do_not_stop_a_drain(rig: Rig, desk: Desk) -> None:
 
 def test_a_restore_brings_back_objects_and_files(rig: Rig, desk: Desk, storage: Storage) -> None:
     desk.friend("create configmap saved")
-    storage.back_up(*rig.workers)
+    storage.back_up(*rig.nodes)
     desk.friend("delete configmap saved")
     desk.friend(f"{IN_POD} sh -c 'echo spoilt >/www/index.html'")
     until("spoilt", desk.page)
