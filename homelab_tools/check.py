@@ -100,6 +100,8 @@ def conclusion(site: Site, file: str) -> tuple[str, str]:
             ' Warning: kubernetes.cni "bridge" ignores NetworkPolicies, so every pod, also a'
             " friend's, reaches all applications and your LAN; see docs/migrate-to-cilium.md."
         )
+    if site.network.old_cni == "calico" and not site.network.old_pod_cidr:
+        valid += " Warning: network.old_cni has no effect without network.old_pod_cidr."
     if 0 < (count := sum(bool(machine.data_disks) for machine in site.machines)) < 3:
         valid += f" Warning: Ceph's three copies need data_disks on three machines, not on {count}."
     if count and not site.platform:
@@ -243,6 +245,7 @@ def _pod_network(site: Site) -> str:
     cni = "cilium" if kubernetes.cni == "cilium" else "cni-plugins"
     proxy = "kube-proxy" if kubernetes.kube_proxy else "no kube-proxy"
     parts = {
+        f"replaces {derived.old_cni(site)} in {site.network.old_pod_cidr}": derived.old_cni(site),
         "Hubble": kubernetes.hubble,
         "WireGuard": derived.has_wireguard(site),
         f"mesh with {', '.join(peer.name for peer in site.peers)}": site.peers,

@@ -12,6 +12,7 @@ from facts.kubernetes.addons import Addons, Workload
 from homelab.artefacts import calico, table
 from homelab.artefacts.manifest import EMPTY
 from homelab.site import derived
+from homelab_tools.check import conclusion
 from tests.unit.cilium.test_documents_migration import OLD, changing
 from tests.unit.documents.document_sites import lab, shell
 from tests.unit.drift.drift_views import view
@@ -70,6 +71,12 @@ def test_beside_calico_ciliums_pods_keep_their_addresses(tmp_path):
     assert f'iifname "lxc*" ip daddr {OLD} notrack' in listed
     for other in (SITE, changing(), site.replace(network=site.network.replace(old_pod_cidr=None))):
         assert "notrack" not in ruleset(other, other.machines[1])
+
+
+def test_check_warns_of_an_old_network_without_its_range():
+    both = changing().network.replace(old_cni="calico")
+    sites = [changing().replace(network=one) for one in (both, both.replace(old_pod_cidr=None))]
+    assert ["old_cni" in conclusion(one, "rack.py")[0] for one in sites] == [False, True]
 
 
 @pytest.mark.parametrize(
