@@ -41,6 +41,9 @@ vcluster:
         limits.ephemeral-storage: 30Gi
         requests.storage: 25Gi  # local-path does not hold a volume to the size of its claim
         count/persistentvolumeclaims: 5  # one is etcd's
+        # In Ceph, the volume of a deleted claim can keep its room outside of this quota.
+        ceph-files.storageclass.storage.k8s.io/persistentvolumeclaims: 0
+        ceph-block.storageclass.storage.k8s.io/persistentvolumeclaims: 0
         count/pods: 30
         count/services: 30
         services.loadbalancers: 2  # one is the API's
