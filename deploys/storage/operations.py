@@ -9,6 +9,7 @@ from pyinfra.api import FunctionCommand, StringCommand, operation
 from pyinfra.api.host import Host
 from pyinfra.api.state import State
 
+from deploys.backup.timers import CEPH_VOLUMES
 from deploys.storage.documents import FILES, LAYER, POWER, RELINK, RESUME
 from facts.layer import APPLIED
 from operations.step import step_script
@@ -22,6 +23,7 @@ def rest_script() -> str:
     return step_script(
         f"[ -e {POWER} ] || exit 0",  # no deploy has given Rook a disk yet
         f"systemctl stop {TIMER}.timer {TIMER}.service {RESUME} 2>/dev/null || :",
+        f"systemctl stop {CEPH_VOLUMES.name} 2>/dev/null || :",  # its mounts outlive its pod
         f"systemd-run --quiet --collect --unit={TIMER} --on-active={STILL_ON_S} "
         f"--property=Restart=on-failure --property=RestartSec=10 {POWER} undo",
         f"{POWER} rest",

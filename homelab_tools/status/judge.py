@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 from typing import Literal
 
 from deploys.backup import timers
+from deploys.backup.documents import saves_ceph
 from deploys.backup.drift import OLDEST
 from deploys.backup.programs.retention import SKEW
 from deploys.certificates.drift.certificates import DAYS, ROTATED
@@ -262,6 +263,9 @@ def _volumes(rack: _Rack) -> Check:
         return Check("off", "no backup is declared")
     nodes = rack.of(derived.nodes(rack.site))
     saved, limit = _stamps(nodes, timers.VOLUMES, "saved"), timers.VOLUMES.oldest
+    if plane := saves_ceph(rack.site):
+        for time in _stamps(rack.of((plane,)), timers.CEPH_VOLUMES, "done").values():
+            saved["CephFS"] = time
     ages = {name: _age(rack.now, time, limit) for name, time in saved.items()}
     wrong = [f"backup of {name}: {text}" for name, (text, young) in ages.items() if not young]
     oldest = min(filter(None, saved.values()), default=None)

@@ -29,6 +29,6 @@ spec:
   disruptionManagement: {managePodBudgets: true}  # also `kubectl drain` waits for Ceph
   priorityClassNames: {mon: system-node-critical, osd: system-node-critical, mgr: system-cluster-critical}
   resources:  # an OSD sizes its cache by its request; it needs at least 2Gi
-    osd: {requests: {memory: 4Gi}}
-    mon: {requests: {memory: 1Gi}}
-    mgr: {requests: {memory: 512Mi}}
+    osd: {requests: {cpu: 200m, memory: 4Gi}}
+    mon: {requests: {cpu: 100m, memory: 1Gi}}
+    mgr: {requests: {cpu: 100m, memory: 512Mi}}

@@ -15,7 +15,7 @@ spec:
     activeCount: 1
     activeStandby: true
     priorityClassName: system-cluster-critical
-    resources: {requests: {memory: 1Gi}}
+    resources: {requests: {cpu: 100m, memory: 1Gi}}
     placement:
       podAntiAffinity:
         requiredDuringSchedulingIgnoredDuringExecution:

@@ -11,7 +11,7 @@ import pytest
 
 from deploys.backup.programs import NO_RETRY, Failure, ceph_files, ceph_volumes
 from deploys.backup.programs.restic import Restic
-from tests.unit.backup.repositories import machine
+from tests.unit.backup.repositories import machine, spoil
 from tests.unit.backup.volume_machine import CLAIM, TAG, Worker, content
 from tests.unit.storage.sites import ceph_volume
 
@@ -25,7 +25,7 @@ class Plane(Worker):
         self.top, self.pods, self.quota = top / "cephfs", [], "infinite"
 
     def provision(self, number, texts):
-        self.volume = ceph_volume(number)
+        self.volumes = [ceph_volume(number)]
         self.folder = self.top / f"csi/csi-vol-{number}/inner"
         self.restore = ("restore", f"ceph-pvc-{number}_photos_data", CLAIM, "cp1", "9999-12-31")
         self.write(texts)
@@ -36,7 +36,7 @@ class Plane(Worker):
         self.write(texts)
 
     def kubectl(self, settings, verb, kind, *words):
-        return json.dumps({"items": self.pods if kind == "pods" else [self.volume]})
+        return json.dumps({"items": self.pods if kind == "pods" else self.volumes})
 
     def ask(self, settings, verb, one, name=""):
         snapshots = self.folder.with_name(".snap")
@@ -111,14 +111,51 @@ def test_half_of_a_restore_is_never_the_newest_backup(plane, monkeypatch):
     assert content(plane.folder) == OLD
 
 
-def test_a_refused_restore_changes_nothing(plane):
-    plane.rewrite(NEW)
-    plane.quota = 2
-    with pytest.raises(Failure, match="too small"):
+@pytest.mark.parametrize(
+    ("texts", "quota", "reason"),
+    [
+        (NEW, 2, "too small"),
+        ({"b/CACHEDIR.TAG": TAG, "b/film": "x" * 100}, 100, "too small"),
+        ({"a/CACHEDIR.TAG": TAG, "a/file": "only here"}, 999, "'a/file' of the snapshot"),
+        ({"a/file/b/CACHEDIR.TAG": TAG}, 999, "'a/file' of the snapshot"),
+        ({"CACHEDIR.TAG": TAG}, 999, "'a' of the snapshot"),
+    ],
+)
+def test_a_snapshot_that_does_not_fit_changes_nothing(plane, texts, quota, reason):
+    plane.rewrite(texts)
+    plane.quota = quota
+    with pytest.raises(Failure, match=reason):
         plane.command(*plane.restore)
+    assert content(plane.folder) == texts
+
+
+@pytest.mark.parametrize("namespace", ["photos", "sharing"])
+def test_nothing_is_restored_under_a_pod(plane, namespace):
+    plane.volumes.append(shared := ceph_volume(2, staticVolume="true", rootPath="/volumes/csi"))
+    shared["spec"]["claimRef"]["namespace"] = "sharing"
     spec = {"volumes": [{"persistentVolumeClaim": {"claimName": "data"}}]}
-    plane.quota, plane.pods = 3, [{"metadata": {"name": "album"}, "status": {}, "spec": spec}]
-    with pytest.raises(Failure, match=r"pods still use .*album"):
+    plane.pods = [{"metadata": {"namespace": namespace, "name": "a"}, "status": {}, "spec": spec}]
+    with pytest.raises(Failure, match=f"pods still use .* {namespace}/a"):
+        plane.command(*plane.restore)
+
+
+def test_beside_an_unreadable_snapshot_only_an_id_restores(plane, tmp_path):
+    plane.rewrite(NEW)
+    plane.command()
+    older, newest = (one["id"] for one in plane.asks("list"))
+    spoil(tmp_path / "nas/volumes", newest)
+    with pytest.raises(Failure, match="may be the newest"):
+        plane.command(*plane.restore)
+    assert content(plane.folder) == NEW
+    plane.command(*plane.restore, "--snapshot", older)
+    assert content(plane.folder) == OLD
+
+
+def test_damaged_data_is_noticed_before_the_volume_is_emptied(plane, tmp_path):
+    plane.rewrite(NEW)
+    pack = min(tmp_path.glob("nas/volumes/data/*/*"), key=lambda path: path.stat().st_size)
+    pack.write_bytes(pack.read_bytes()[::-1])
+    with pytest.raises(Failure, match="can't be read"):
         plane.command(*plane.restore)
     assert content(plane.folder) == NEW
 

@@ -26,6 +26,10 @@ PATH = re.compile(r"/volumes/(\w[\w.-]*)/(\w[\w.-]*)/(\w[\w-]*)")
 FOR_MOUNT = ("clusterID", "fsName", "mounter", "kernelMountOptions", "fuseMountOptions")
 ANSWER_S, MOUNT_S = 120, 300
 CLONE_NEWNS = 0x20000
+NOT_MOUNTED = (
+    "Ceph was not mounted. Its driver runs on a control plane only with the starter's "
+    f"ceph/drivers.yaml; see `kubectl -n {NAMESPACE} get events`"
+)
 
 
 @dataclass(frozen=True)
@@ -70,7 +74,11 @@ def kubectl(settings: Settings, *words: str, stdin: str = "") -> str:
 
 
 def listed(settings: Settings) -> list[Subvolume]:
-    return subvolumes(json.loads(kubectl(settings, "get", "persistentvolumes", "-ojson"))["items"])
+    return subvolumes(_get(settings, "persistentvolumes"))
+
+
+def _get(settings: Settings, kind: str) -> list[Any]:
+    return list(json.loads(kubectl(settings, "get", kind, "--all-namespaces", "-ojson"))["items"])
 
 
 def ask(settings: Settings, verb: str, one: Subvolume, *more: str) -> str:
@@ -81,14 +89,20 @@ def ask(settings: Settings, verb: str, one: Subvolume, *more: str) -> str:
 
 
 def users(settings: Settings, one: Subvolume) -> list[str]:
-    """The pods that have the claim or wait for it, on any machine."""
-    listing = kubectl(settings, "get", "pods", f"--namespace={one.claim['namespace']}", "-ojson")
+    """The pods that have its data or wait for it, on any machine; also by a static volume."""
+    own, claims = Path(one.attributes["subvolumePath"]), set()
+    for spec in (item["spec"] for item in _get(settings, "persistentvolumes")):
+        about = spec.get("csi", {}).get("volumeAttributes", {})
+        path, claim = about.get("rootPath", about.get("subvolumePath")), spec.get("claimRef")
+        if path and claim and (own.is_relative_to(path) or own in Path(path).parents):
+            claims.add((claim["namespace"], claim["name"]))
+    claims.discard((NAMESPACE, NAME))
     return [
-        pod["metadata"]["name"]
-        for pod in json.loads(listing)["items"]
+        "{namespace}/{name}".format_map(pod["metadata"])
+        for pod in _get(settings, "pods")
         if pod["status"].get("phase") not in ("Failed", "Succeeded")
         for volume in pod["spec"].get("volumes", ())
-        if one.claim["name"] == _claim_of(pod["metadata"]["name"], volume)
+        if (pod["metadata"]["namespace"], _claim_of(pod["metadata"]["name"], volume)) in claims
     ]
 
 
@@ -105,7 +119,7 @@ def mounted(settings: Settings, like: Subvolume) -> Iterator[Path]:
     try:
         uid = _start_pod(settings, like)
         wait = ("--for=condition=Ready", f"--timeout={MOUNT_S}s", f"pod/{NAME}")
-        with explained(f"Ceph was not mounted; see `kubectl -n {NAMESPACE} get events`"):
+        with explained(NOT_MOUNTED):
             kubectl(settings, "wait", f"--namespace={NAMESPACE}", *wait)
         yield Path(f"/var/lib/kubelet/pods/{uid}/volumes/kubernetes.io~csi/{NAME}/mount")
     finally:

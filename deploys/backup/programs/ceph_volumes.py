@@ -17,6 +17,7 @@ from pathlib import Path
 from . import NO_RETRY, Failure, ceph_files, volume_backup, volume_reader, volume_restore, volumes
 from . import volume_files as files
 from .ceph_files import Subvolume
+from .plane import explained
 from .restic import Restic
 from .settings import Settings
 from .volume_records import Record, Volume, locked, saved_as
@@ -24,6 +25,8 @@ from .volume_repository import read_back
 from .volume_snapshots import REPLACED, Copy, Wish
 
 COMMAND = "ceph-volumes"
+ELSEWHERE = "restore into a new claim, with --source"
+UNSAVED = f"nothing was changed, because the present data can't be saved; you can {ELSEWHERE}"
 
 
 class CephVolume(Volume):
@@ -140,10 +143,19 @@ def _choose(restic: Restic, volume: Volume, wish: Wish, quota: int | str) -> Cop
     found, doubt = volume_restore.listed(restic, wish.snapshot)
     if doubt:
         raise volume_restore.Refused(f"{doubt}. Or name a snapshot, with --snapshot ID")
-    copy = volume_restore.find(restic, found, volume, wish)
-    if isinstance(quota, int) and (size := copy.bytes or 0) > quota:  # or it is "infinite"
+    copy = volume_restore.find(
+        restic, found, volume, replace(wish, home="")
+    )  # any may have saved it
+    size = (copy.bytes or 0) + (_staying(volume.path) if volume.present else 0)
+    if isinstance(quota, int) and size > quota:  # or it is "infinite"
         raise volume_restore.Refused(f"{volume.claim} is too small: let it request {size} bytes")
     return copy
+
+
+def _staying(top: Path) -> int:
+    """The bytes that backups leave out."""
+    found = (one.status for one in files.walk(top, caches=True) if one.cache is not None)
+    return sum(one.st_size for one in found if stat.S_ISREG(one.st_mode))
 
 
 def restore(restic: Restic, volume: CephVolume, wish: Wish) -> Copy:
@@ -154,8 +166,9 @@ def restore(restic: Restic, volume: CephVolume, wish: Wish) -> Copy:
     with volume.frozen():
         old, copy = volume.read() or Record(), _choose(restic, volume, wish, quota)
         read_back(restic, copy.snapshot.id)
-        _require_one_folder(restic, copy)
-        _keep(restic, volume)
+        _require_fit(restic, copy, files.survey(volume.path).caches)
+        with explained(UNSAVED):
+            _keep(restic, volume)
     _require_unused(volume)
     volume.private.mkdir(exist_ok=True)
     with volume.unfinished.open("w") as mark:
@@ -175,11 +188,22 @@ def _require_unused(volume: CephVolume) -> None:
         raise Failure(f"pods still use the volume of {volume.claim}: {', '.join(pods)}")
 
 
-def _require_one_folder(restic: Restic, copy: Copy) -> None:
-    """Anything else would be restored beside the volume."""
-    _, *lines = restic.run("--no-lock", "ls", "--json", copy.snapshot.id, "/").splitlines()
-    if [(one["name"], one["type"]) for one in map(json.loads, lines)] != [(copy.folder, "dir")]:
+def _require_fit(restic: Restic, copy: Copy, caches: list[str]) -> None:
+    """Nothing may land beside the volume, or on files that no backup has."""
+    top = Path("/", copy.folder)
+    tagged = {top / cache for cache in caches}
+    ways = {way for folder in tagged for way in (folder, *folder.parents)}
+    said = restic.run("--no-lock", "ls", "--json", copy.snapshot.id, "/", *ways)
+    _, *entries = map(json.loads, said.strip().split("\n"))
+    kinds = {Path(one["path"]): one["type"] for one in entries}
+    if kinds.get(top) != "dir" or not all(path.is_relative_to(top) for path in kinds):
         raise Failure(f"snapshot {copy.snapshot.short_id} does not hold the folder of one volume")
+    for path, kind in kinds.items():
+        if (path in ways and kind != "dir") or (path.parent in tagged and path.name != files.TAG):
+            raise Failure(
+                f"{str(path.relative_to(top))!r} of the snapshot would replace what a {files.TAG} "
+                f"keeps out of backups. Nothing was changed. Delete that tag, or {ELSEWHERE}"
+            )
 
 
 def _keep(restic: Restic, volume: CephVolume) -> None:
@@ -187,6 +211,7 @@ def _keep(restic: Restic, volume: CephVolume) -> None:
     found = files.survey(volume.path)
     if found.entries:
         tags = [f"{REPLACED}/{volume.claim}", f"bytes={found.bytes}"]
+        tags += ["half-restored"] if volume.unfinished.exists() else []
         with volume_reader.opened(volume.settings, restic, volume.path, tags, found.caches) as one:
             read_back(restic, one.read())
 

@@ -17,6 +17,7 @@ from . import volume_files as files
 from .restic import ANSWER_S, Restic, TooSlow
 from .settings import Settings
 from .volume_records import PRIVATE
+from .volume_snapshots import REPLACED
 
 # restic opens files by their paths, and a pod can replace a folder by a link meanwhile. On this
 # mount, which only restic sees, the kernel follows no link: "nosymfollow" in mount(8).
@@ -58,11 +59,12 @@ def opened(
     private = settings.volumes / PRIVATE
     (pipe := private / "gate").unlink(missing_ok=True)
     os.mkfifo(pipe)
+    is_replaced = any(tag.startswith(f"{REPLACED}/") for tag in tags)
     backup = restic.command(
         "backup", "--json", "--quiet", "--no-cache=false", f"--cache-dir={private}/cache",
         f"--host={settings.machine}", f"--tag={','.join(tags)}", f"--exclude-file={pipe}",
         # Replaced data has no earlier snapshot, and an unreadable one would fail the search for it.
-        *(["--force"] if private in folder.parents else []), folder.name,
+        *(["--force"] if is_replaced else []), folder.name,
     )  # fmt: skip
     unshare = ["unshare", "--mount", *(["--map-root-user"] if os.geteuid() else [])]
     with subprocess.Popen(

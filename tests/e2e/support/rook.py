@@ -55,6 +55,8 @@ mon_data_avail_crit = 1
 osd_pool_default_pg_num = 4
 osd_pool_default_pg_autoscale_mode = off
 osd_op_queue = wpq
+osd_recovery_sleep_hdd = 0
+osd_recovery_sleep_degraded_hdd = 0
 bluestore_slow_ops_warn_threshold = 1000
 """
 # A record is confirmed, on the machine's own disk, only after its fsync.
