@@ -3,14 +3,19 @@
 import base64
 import json
 import time
+from dataclasses import replace
 from itertools import pairwise
+from types import SimpleNamespace
 
 import pytest
 
 from deploys.backup.timers import CEPH_VOLUMES
+from deploys.platform.drift.ownership import ownership
+from facts.access.rbac import RbacState
+from facts.kubernetes.pods import Pods
 from homelab_tools.lab.paths import REPO
 from operations.ceph import spare_script
-from tests.e2e.support.drift import drift, until_clean
+from tests.e2e.support.drift import drift
 from tests.e2e.support.maintenance import cordoned, offer_update, own_sources
 from tests.e2e.support.power import boots, starting_again
 from tests.e2e.support.pyinfra import changes, deploy, without_gates
@@ -18,6 +23,11 @@ from tests.e2e.support.rook import NEEDS, Rook
 from tests.unit.docs_pages import fences
 
 pytestmark = [NEEDS.mark, pytest.mark.usefixtures("healthy"), pytest.mark.long]
+
+OF_THE_TEST = {
+    ("access.starting", "/etc/systemd/system/lab-disk.service"),
+    ("pod.privileged", "records/Deployment/writer"),
+}
 
 
 @pytest.fixture(scope="module")
@@ -118,8 +128,26 @@ def test_a_volume_is_saved_under_writes_and_restored(rig, lab):
     assert lab.ceph(f"fs subvolume snapshot ls files {volume['name']} csi") == []
 
 
-def test_drift_is_clean(rig, lab):
-    assert until_clean(rig, 120, inventory=str(lab.inventory)).findings == ()
+def test_drift_finds_nothing_that_git_would_not_explain(rig, lab):
+    """No Argo CD lists the folder's objects here, so the test gives drift's own rule that list."""
+    pods, rbac = (
+        fact.process(rig.root(rig.control_planes[0], fact.command()).splitlines())
+        for fact in (Pods(), RbacState())
+    )
+    names = [f"{one['kind']}/rook-ceph/{one['metadata']['name']}" for one in lab.objects()]
+    facts = SimpleNamespace(pods=pods, rbac=replace(rbac, from_git=tuple(names)))
+    site = SimpleNamespace(platform=True)
+    owned = ownership(SimpleNamespace(site=site, cluster_fact=lambda read: read(facts)))
+
+    def others():
+        findings = drift(rig, inventory=str(lab.inventory)).findings
+        return [
+            (rule, subject)
+            for rule, subject in {(one["rule"], one["subject"]) for one in findings} - OF_THE_TEST
+            if rule != "pod.privileged" or not owned.in_git(*subject.split("/", 1))
+        ]
+
+    lab.until("no other finding", others, 60)
 
 
 def test_a_second_deploy_changes_nothing(rig, lab):

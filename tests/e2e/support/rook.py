@@ -175,11 +175,14 @@ class Rook(Storage):
         for name in self.rig.nodes:
             self.rig.root(name, f"systemctl start lab-disk && test -b {LINKS}/{SERIAL}")
 
-    def apply_starter(self) -> None:
-        """The definitions first, as Argo CD does it."""
+    def objects(self) -> list[Any]:
         NEEDS.copy_starter(self._path(self.rig.control_planes[0], "/root/starter"))
         built = self.kubectl("kustomize /root/starter/ceph")
-        objects = for_containers(list(yaml.load_all(built, yaml.CSafeLoader)))
+        return for_containers(list(yaml.load_all(built, yaml.CSafeLoader)))
+
+    def apply_starter(self) -> None:
+        """The definitions first, as Argo CD does it."""
+        objects = self.objects()
         definitions = [one for one in objects if one["kind"] == "CustomResourceDefinition"]
         for part in (definitions, [one for one in objects if one not in definitions]):
             text = "\n".join(map(json.dumps, part))
