@@ -9,12 +9,14 @@ refuse() { # REASON…
 	printf '%s was not changed, because its pods can not move away:\n%s\n' "$node" "$*" >&2
 	exit 1
 }
-# As KubeVirt answers an eviction (pod-eviction-admitter.go). Without KubeVirt, the request fails.
+# As KubeVirt answers an eviction (pod-eviction-admitter.go).
 vms_that_must_stay() {
-	$kubectl get virtualmachineinstances.kubevirt.io --all-namespaces -l "kubevirt.io/nodeName=$node" \
+	kind=$($kubectl get crd/virtualmachineinstances.kubevirt.io --ignore-not-found -o name) || return
+	[ -n "$kind" ] || return 0
+	vms=$($kubectl get virtualmachineinstances.kubevirt.io --all-namespaces -l "kubevirt.io/nodeName=$node" \
 		--no-headers -o 'custom-columns=:metadata.namespace,:metadata.name,:status.phase,'\
-':spec.evictionStrategy,:status.conditions[?(@.type=="LiveMigratable")].status,:metadata.ownerReferences[0].kind' \
-		2>/dev/null | while read -r namespace name phase strategy moves owner; do
+':spec.evictionStrategy,:status.conditions[?(@.type=="LiveMigratable")].status,:metadata.ownerReferences[0].kind') || return
+	echo "$vms" | while read -r namespace name phase strategy moves owner; do
 		if [ "$phase" != Running ] || echo "$friends" | grep -qxF "namespace/$namespace"; then continue; fi
 		case $strategy:$moves:$owner in
 		LiveMigrate:False:*)
@@ -29,15 +31,22 @@ output=$($kubectl wait --for=condition=Ready --timeout="${seconds}s" $others 2>&
 output=$(eval "$cordon" 2>&1) || refuse "$output"
 # Neither a friend's pod without a controller nor a friend's budget may stop it: docs/login.md.
 friends=$($kubectl get namespaces -l "$shared" -o name) || refuse 'the API does not answer'
-output=$(vms_that_must_stay)
+output=$(vms_that_must_stay) || refuse 'the API does not list the VMs'
 [ -z "$output" ] || refuse "$output
 Stop it yourself (homelab docs kubevirt). Then run the same command again."
 for namespace in $friends; do
 	output=$($kubectl -n "${namespace#*/}" delete pods --field-selector="spec.nodeName=$node" \
 		--ignore-not-found --grace-period=30 --timeout="${seconds}s" 2>&1) || refuse "$output"
 done
-output=$($kubectl drain "$node" --ignore-daemonsets --delete-emptydir-data --timeout="${seconds}s" 2>&1) &&
-	exit 0
+# kubectl gives a pod up if a webhook fails once, and KubeVirt's may be among the pods that move.
+left=$seconds end=$(($(date +%s) + seconds))
+for _ in 1 2 3; do
+	output=$($kubectl drain "$node" --ignore-daemonsets --delete-emptydir-data --timeout="${left}s" 2>&1) &&
+		exit 0
+	case $output in *'failed calling webhook'*) sleep 5 ;; *) break ;; esac
+	left=$((end - $(date +%s)))
+	[ "$left" -gt 0 ] || break
+done
 budgets=$($kubectl get poddisruptionbudgets --all-namespaces --no-headers -o custom-columns=\
 :metadata.namespace,:metadata.name,:status.disruptionsAllowed,:status.currentHealthy,:status.desiredHealthy |
 	while read -r namespace name allowed healthy needed; do

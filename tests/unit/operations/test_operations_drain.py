@@ -41,14 +41,15 @@ case "$*" in
 *" drain "*) {drained} ;;
 *" get poddisruptionbudgets "*) echo '{BUDGETS}' ;;
 *" get namespaces "*) echo namespace/friends ;;
-*" get virtualmachineinstances"*) [ -n '{vms}' ] && echo '{vms}' ;;
+*" get crd/"*) [ '{vms}' != 'no API' ] && echo {"crd" if vms else ""} ;;
+*" get virtualmachineinstances"*) [ -n '{vms}' ] && [ '{vms}' != 'no list' ] && echo '{vms}' ;;
 *" apply "*) cat >> /calls; {applied} ;;
 esac
 """,
     )
     machine.program("sleep", "#!/bin/sh\n")  # between the tries of a request
     (command,) = drain.evict_pods._inner(
-        node="w1", others=["cp1", "w2"], speaker="cp1", seconds=6, undo=["echo undone >> /calls"]
+        node="w1", others=["cp1", "w2"], speaker="cp1", seconds=60, undo=["echo undone >> /calls"]
     )
     return machine.sh(command.args[1])
 
@@ -106,6 +107,18 @@ def test_no_pod_is_evicted_if_a_vm_must_stay(machine: Machine, vm: str, reason: 
     assert f"the VM {vm.split()[0]}/a {reason}" in said.err
     assert not {"drain", "delete"} & {*machine.read("/calls").split()}
     assert claims(machine) == [True, False]
+
+
+@pytest.mark.parametrize("failure", ["no API", "no list"])
+def test_no_answer_does_not_mean_no_vms(machine: Machine, failure: str) -> None:
+    assert "the API does not list the VMs" in evict(machine, vms=failure).err
+    assert " drain " not in machine.read("/calls")
+
+
+@pytest.mark.parametrize(("error", "code"), [("failed calling webhook", 0), ("forbidden", 1)])
+def test_only_a_failed_webhook_is_asked_again(machine: Machine, error: str, code: int) -> None:
+    once = f"[ -e /tried ] || {{ touch /tried; echo {error}; exit 1; }}"
+    assert evict(machine, drained=once).code == code
 
 
 def test_other_vms_stop_no_drain(machine: Machine) -> None:
