@@ -32,7 +32,7 @@ def _kvm(view: View) -> Iterator[Problem]:
         return
     value = f"it has no {', '.join(one for one in lacks if one != 'processor') or 'KVM'}"
     if view.survey.is_container:
-        fix = "In a container, switch kubevirt/emulation.yaml on."
+        fix = "In a container, VMs need kubevirt/emulation.yaml and /dev/net/tun."
     elif "processor" in lacks:  # Linux also hides VT-x if the BIOS has switched it off
         value = "its processor offers neither VT-x nor AMD-V"
         fix = "Switch that on in the BIOS. Until then it gets no VMs."

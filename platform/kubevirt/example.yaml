@@ -43,6 +43,7 @@ spec:
         - name: system
           containerDisk:
             image: quay.io/containerdisks/debian:13
+            imagePullPolicy: Always  # with Debian's updates; no start without the registry
         - name: data
           persistentVolumeClaim: {claimName: example}
         - name: settings

@@ -23,3 +23,9 @@ patches:
       metadata:
         name: any
         annotations: {argocd.argoproj.io/sync-options: "Prune=false,Delete=false"}
+  # On a busy machine, its liveness probe would kill the operator before it has started.
+  - target: {kind: Deployment, name: virt-operator}
+    patch: |
+      - op: add
+        path: /spec/template/spec/containers/0/startupProbe
+        value: {tcpSocket: {port: 8443}, periodSeconds: 5, failureThreshold: 60}

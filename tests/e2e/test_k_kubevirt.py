@@ -24,6 +24,7 @@ SETTINGS = "kubevirt/kustomization.yaml"
 IMAGES = re.findall(r"image: (\S+)", (starter.FOLDER / SETTINGS).read_text())
 NEEDS = given.Needs(images=tuple(IMAGES), folders=("kubevirt",))
 PATIENCE_S = 600
+TUN = "mkdir -p /dev/net; [ -c /dev/net/tun ] || mknod -m 0666 /dev/net/tun c 10 200"
 # A VM migrates to a pod that names its image by the digest, and no registry can tell that.
 IMPORT = f"""sudo sh -ec 'ctr="ctr -n k8s.io images"; $ctr import -
 digest=$($ctr list name=={guest.IMAGE} | grep -o "sha256:[0-9a-f]*")
@@ -41,10 +42,11 @@ def objects(rig, tmp_path_factory):
         built = run([real_program("kubectl"), "kustomize", settings.parent])
     found = list(yaml.safe_load_all(built))
     vm, service = one(found, "VirtualMachine")["spec"]["template"], one(found, "Service")["spec"]
-    vm["spec"]["volumes"][0]["containerDisk"]["image"] = guest.IMAGE
+    vm["spec"]["volumes"][0]["containerDisk"] = {"image": guest.IMAGE}
     vm["spec"]["domain"]["memory"]["guest"] = "192Mi"
     service["allocateLoadBalancerNodePorts"] = False
     service["ports"][0]["nodePort"] = rig.site.ingress.https_node_port
+    one(found, "Deployment")["spec"]["replicas"] = 1  # each operator takes long to start
     return found
 
 
@@ -53,6 +55,8 @@ def lab(rig, objects):
     lab = Storage(rig)
     NEEDS.load(rig.lab)
     load_guest(rig)
+    for name in rig.workers:
+        rig.root(name, TUN)  # Docker gives a container none
     lab.load_images(*rig.workers)
     lab.apply("{apiVersion: v1, kind: Namespace, metadata: {name: storage}}")
     lab.apply_folder("storage")
@@ -114,13 +118,17 @@ def diary_of(lab, name):
     return run(lab.rig.on_network_of(lab.rig.control_planes[0], curl)).splitlines()
 
 
-def start_beside_example(lab, objects, name, binding, **more):
-    """A VM like the example, without its claim. Returns their node."""
+def start_beside_example(lab, objects, name, *, disk, **more):
+    """A VM like the example, with a claim of its own or none. Returns their node."""
     node, vm = status(lab, "example")["nodeName"], copy.deepcopy(one(objects, "VirtualMachine"))
     vm["metadata"]["name"] = vm["spec"]["template"]["metadata"]["labels"]["app"] = name
     spec = vm["spec"]["template"]["spec"]
-    del spec["volumes"][1], spec["domain"]["devices"]["disks"][1]
-    spec["domain"]["devices"]["interfaces"] = [{"name": "pod", binding: {}}]
+    if disk:
+        spec["volumes"][1]["persistentVolumeClaim"]["claimName"] = name
+        named = {"metadata": {"name": name, "namespace": "vms"}}
+        apply(lab, one(objects, "PersistentVolumeClaim") | named)
+    else:
+        del spec["volumes"][1], spec["domain"]["devices"]["disks"][1]
     spec.update(more)
     others = " ".join({*lab.rig.workers} - {node})
     lab.kubectl(f"cordon {others}")
@@ -144,9 +152,8 @@ def test_the_example_is_reached_from_the_lan(lab):
 
 
 def test_a_vm_that_may_neither_move_nor_stop_keeps_its_machine_as_it_is(lab, objects):
-    """KubeVirt moves no VM that has the address of its pod."""
     strict = {"evictionStrategy": "LiveMigrate", "terminationGracePeriodSeconds": 0}
-    node, before = start_beside_example(lab, objects, "strict", "bridge", **strict), diary(lab)
+    node, before = start_beside_example(lab, objects, "strict", disk=True, **strict), diary(lab)
     try:
         assert "the VM vms/strict can not migrate" in update(lab, node, code=1)
     finally:
@@ -156,7 +163,7 @@ def test_a_vm_that_may_neither_move_nor_stop_keeps_its_machine_as_it_is(lab, obj
 
 
 def test_an_update_moves_one_vm_and_restarts_the_other_with_its_data(lab, objects):
-    node = start_beside_example(lab, objects, "mobile", "masquerade")
+    node = start_beside_example(lab, objects, "mobile", disk=False)
     until("its page", lambda: diary_of(lab, "mobile"))
     in_memory, on_disk = diary_of(lab, "mobile"), diary(lab, "before-the-update")
     update(lab, node)
