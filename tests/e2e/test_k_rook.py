@@ -114,7 +114,14 @@ def test_a_volume_is_saved_under_writes_and_restored(rig, lab):
     plane = rig.control_planes[0]
     lab.in_writer("cd /data; echo yesterday >mood; chown 7:8 mood; sync mood; ln -sfn /etc link")
     confirmed = lab.confirmed()
-    rig.root(plane, f"systemctl start {CEPH_VOLUMES.name}", 400)
+    taint = f"taint node {plane} node-role.kubernetes.io/control-plane:NoSchedule"
+    lab.kubectl(taint)  # as that of a control plane which is no worker
+    try:
+        rig.root(plane, f"systemctl start {CEPH_VOLUMES.name}", 400)
+        (driver,) = json.loads(lab.kubectl("-n rook-ceph get daemonsets -o json"))["items"]
+        assert driver["status"]["desiredNumberScheduled"] == len(rig.nodes)
+    finally:
+        lab.kubectl(f"{taint}-")
     lab.in_writer("cd /data; rm mood link records; echo today >later")
     assert "OVERWRITES" in lab.run("restore_volumes", "namespace=records")
     lab.next_record()
