@@ -87,7 +87,8 @@ def test_every_line_of_a_capture_is_read() -> None:
              "@kube-proxy", "@half-installed", "@apt", "@source", "@source-error",
              "@source-release", "@idle", "@masked", "@snap", "@configured", "@cni", "@drops",
              "@drops-at-boot", "@swaps-at-boot", "@at-boot", "@kernel-lacks", "@runtime",
-             "@has-our-network", "@writes-dns"}  # fmt: skip
+             "@has-our-network", "@writes-dns", "@calico", "@vms-lack",
+             "@has-kubevirt"}  # fmt: skip
     assert (
         shown
         == {f"@{tag}" for tag in re.findall(r"(?:@|\nsay )([a-z-]+)", SCRIPT)} - had_none - later
