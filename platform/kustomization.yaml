@@ -10,7 +10,7 @@ resources:
   - gateway/application.yaml
   - metrics/application.yaml
   - prometheus/application.yaml
-  #- ceph/application.yaml  # needs data_disks in the inventory; Rook was not run
+  #- ceph/application.yaml  # needs data_disks in the inventory; block volumes were not run
   #- valkey/application.yaml
   #- cloudnative-pg/application.yaml
   #- login/application.yaml
