@@ -57,9 +57,9 @@ def etcd(name):
     return {key: ASKED[key][1](said(etcd=replies[part].output)) for key, part in parts.items()}
 
 
-def stamps(hours=1, kinds=("saved",)):
+def stamps(hours=1, kinds=("saved",), more=("homelab-ceph-volumes.done",)):
     names = (f"homelab-{job}.{kind}" for job in ("backup", "volumes") for kind in kinds)
-    return Stamps(dict.fromkeys(names, NOW - timedelta(hours=hours)))
+    return Stamps(dict.fromkeys((*names, *more), NOW - timedelta(hours=hours)))
 
 
 def rack(**changes):
@@ -74,6 +74,13 @@ def test_a_healthy_rack():
     assert {check["state"] for check in found["checks"].values()} == {"ok"}, found["checks"]
     assert found["healthy"]
     assert [row["bond"] + row["vip"] for row in found["machines"]] == ["3/3holds", "3/3", "3/3"]
+
+
+def test_cephfs_needs_a_backup_of_its_own():
+    assert judge(WITH_CEPH, rack(), NOW).checks["volumes"].state == "ok"
+    check = judge(WITH_CEPH, rack(stamps=stamps(more=())), NOW).checks["volumes"]
+    assert check.state == "bad"
+    assert "CephFS" in check.text
 
 
 @pytest.mark.parametrize("field", [field.name for field in fields(Seen)][1:])
