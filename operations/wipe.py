@@ -9,9 +9,10 @@ from pyinfra.api import StringCommand, operation
 from facts.preflight.survey import CLAIM, RESTORING, TOKENS
 from homelab import shell
 from homelab.documents.kept import WAY_BACK
+from homelab.paths import CALICO_STATE
 from operations.step import step_script
 
-WIPE_CALICO = shell.script("operations/wipe_calico.sh")
+WIPE_CALICO = shell.script("operations/wipe_calico.sh", calico=CALICO_STATE)
 WIPE = shell.script("operations/wipe.sh", claim=CLAIM, tokens=TOKENS, way_back=WAY_BACK)
 WIPE += WIPE_CALICO
 

@@ -1,7 +1,8 @@
 # shellcheck shell=sh
 # Deletes what Calico has left on a node where it no longer runs. Its IP sets stay until the next boot,
 # without effect: the machines have no ipset(8).
-if [ -e /var/lib/calico ]; then
+: "${calico?}"
+if [ -e "$calico" ]; then
 	for table in raw mangle filter nat; do
 		rules=$(iptables-save -t $table)
 		printf '%s\n' "$rules" | awk -v table=$table '
@@ -14,5 +15,5 @@ if [ -e /var/lib/calico ]; then
 	ip link delete vxlan.calico 2>/dev/null || :
 	ip -4 route flush proto 80 # Felix's number for its routes to other nodes
 	rm -f /etc/cni/net.d/*calico* /opt/cni/bin/calico /opt/cni/bin/calico-ipam
-	rm -rf /var/log/calico /var/lib/calico # the last one shows the next run what is left to do
+	rm -rf /var/log/calico "$calico" # the last one shows the next run what is left to do
 fi

@@ -17,7 +17,14 @@ from facts.preflight.listeners import Listener, listener
 from homelab import formats, shell, versions
 from homelab.documents.kept import WAY_BACK
 from homelab.documents.traits import Traits
-from homelab.paths import BRIDGE_CONFLIST, COME_BACK, NETWORKD_DROP_IN
+from homelab.paths import (
+    BRIDGE_CONFLIST,
+    CALICO_CONFLIST,
+    CALICO_STATE,
+    CILIUM_CONFLIST,
+    COME_BACK,
+    NETWORKD_DROP_IN,
+)
 from homelab.site import derived
 from homelab.site.model import Machine
 
@@ -47,6 +54,9 @@ SCRIPT = _FUNCTIONS + shell.script(
     restoring=RESTORING,
     way_back=WAY_BACK,
     conflist=BRIDGE_CONFLIST,
+    calico=CALICO_STATE,
+    calico_conflist=CALICO_CONFLIST,
+    cilium_conflist=CILIUM_CONFLIST,
     come_back=COME_BACK,
 )
 

@@ -3,7 +3,7 @@
 # With the variable `vip` it also finds out which device uses that address, and with `minor` (37 for
 # Kubernetes 1.37) which APIs of an older API server are in use, but missing in the new one.
 # With `packages` it tries whether apt can install them; a container lacks those of `own_kernel`.
-: "${claim?}" "${tokens?}" "${restoring?}" "${way_back?}" "${conflist?}" "${come_back?}"
+: "${claim?}" "${tokens?}" "${restoring?}" "${way_back?}" "${conflist?}" "${calico?}" "${calico_conflist?}" "${cilium_conflist?}" "${come_back?}"
 export LC_ALL=C
 # The survey takes most of the time of a deploy that changes nothing, and starting a program is slow
 # on a slow machine. So the shell reads files itself.
@@ -83,9 +83,9 @@ keys="$keys|api\.vip|kubernetes\.cni|kubernetes\.kube_proxy|kubernetes\.coredns|
 [ ! -r $made ] || sed -nE "s/^[# ]*($keys): */@made-with \1 /p" $made
 # Both stay until the machine's turn, when Cilium replaces them (deploys/cilium/steps/migration.py).
 [ ! -r "$conflist" ] || sed -n 's/.*"subnet": "\(.*\)".*/@bridge \1/p' "$conflist"
-if [ -e /var/lib/calico ] && [ -e /etc/cni/net.d/05-cilium.conflist ]; then
+if [ -e "$calico" ] && [ -e "$cilium_conflist" ]; then
 	echo '@calico routes'
-elif [ -e /var/lib/calico ] && [ -e /etc/cni/net.d/10-calico.conflist ]; then
+elif [ -e "$calico" ] && [ -e "$calico_conflist" ]; then
 	echo '@calico pods'
 fi
 ! nft list chain ip nat KUBE-SERVICES >/dev/null 2>&1 || echo '@kube-proxy'

@@ -143,9 +143,8 @@ def _choose(restic: Restic, volume: Volume, wish: Wish, quota: int | str) -> Cop
     found, doubt = volume_restore.listed(restic, wish.snapshot)
     if doubt:
         raise volume_restore.Refused(f"{doubt}. Or name a snapshot, with --snapshot ID")
-    copy = volume_restore.find(
-        restic, found, volume, replace(wish, home="")
-    )  # any may have saved it
+    # Any control plane may have saved it.
+    copy = volume_restore.find(restic, found, volume, replace(wish, home=""))
     size = (copy.bytes or 0) + (_staying(volume.path) if volume.present else 0)
     if isinstance(quota, int) and size > quota:  # or it is "infinite"
         raise volume_restore.Refused(f"{volume.claim} is too small: let it request {size} bytes")

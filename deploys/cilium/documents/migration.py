@@ -14,10 +14,10 @@ from typing import Any
 from deploys.cilium.documents.cilium import NAMESPACE
 from deploys.cilium.documents.cilium_config import config
 from homelab.documents.text import dump_yaml, header, merge_tables
-from homelab.paths import CNI_CONF
+from homelab.paths import CILIUM_CONFLIST
 from homelab.site.model import Site
 
-CONFLIST = f"{CNI_CONF}/05-cilium.conflist"  # the name that Cilium uses
+CONFLIST = CILIUM_CONFLIST
 # as Cilium writes it: daemon/cmd/cni/config.go of v1.20.5
 CONFLIST_TEXT = json.dumps(
     {

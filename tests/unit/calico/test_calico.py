@@ -1,6 +1,7 @@
 """Calico's settings, files and drift."""
 
 import json
+import subprocess
 from dataclasses import replace
 
 import pytest
@@ -9,6 +10,7 @@ from deploys.calico import documents
 from deploys.calico.drift import cluster_findings
 from deploys.firewall.documents import ruleset
 from facts.kubernetes.addons import Addons, Workload
+from facts.preflight import survey
 from homelab.artefacts import calico, table
 from homelab.artefacts.manifest import EMPTY
 from homelab.site import derived
@@ -94,3 +96,14 @@ def test_drift(change, rules):
     facts = {SITE.machines[0].name: {"addons": Addons({w.name: w for w in changed.values()})}}
     assert [one.rule for one in cluster_findings(view(facts, SITE))] == rules
     assert not list(cluster_findings(view(facts, lab())))
+
+
+def test_the_survey_follows_a_node_through_the_change(tmp_path):
+    script = survey.SCRIPT.replace("/etc/cni/net.d", str(tmp_path))
+    script = script.replace("/var/lib/calico", f"{tmp_path}/state")
+    found = []
+    for name in ("state", "10-calico.conflist", "05-cilium.conflist"):
+        (tmp_path / name).touch()
+        done = subprocess.run(["sh", "-c", script], capture_output=True, text=True, check=True)
+        found.append(survey.parse(done.stdout.splitlines()).calico)
+    assert found == ["", "pods", "routes"]
