@@ -6,6 +6,7 @@ import datetime
 import json
 import os
 import platform
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
@@ -37,6 +38,7 @@ class Fault:
     runs: list[Mapping[str, float]] = field(default_factory=list)
     measured: str = field(default_factory=lambda: datetime.date.today().isoformat())
     picture: bool = False  # whether there is a timeline
+    cpu: str = field(default_factory=lambda: str(describe_machine()["cpu"]))
 
 
 @dataclass(frozen=True)
@@ -74,7 +76,9 @@ def as_json(results: Results) -> str:
 
 def rows(text: str) -> dict[str, Fault]:
     """Parse the faults of an earlier session's JSON; by name, in the same order."""
-    return {fault["name"]: Fault(**fault) for fault in json.loads(text)["faults"]}
+    stored = json.loads(text)
+    of_file = {"cpu": stored["machine"]["cpu"]}  # the rows of 33e5448 name none
+    return {fault["name"]: Fault(**of_file | fault) for fault in stored["faults"]}
 
 
 def from_json(text: str) -> Results:
@@ -102,7 +106,8 @@ def as_markdown(results: Results, figures: Sequence[str], pictures: str = "") ->
             lines += _table(results, figures[start : start + WIDTH], pictures)
         lines += ["</details>", ""]
     lines += ["## Settings", "", _list(results.settings), ""]
-    return "\n".join([*lines, "## Machine", "", _list(results.machine), ""])
+    machine = {name: value for name, value in results.machine.items() if name != "cpu"}
+    return "\n".join([*lines, "## Machine", "", _list(machine), ""])
 
 
 def _overview(results: Results, pictures: str) -> list[str]:
@@ -113,12 +118,12 @@ def _overview(results: Results, pictures: str) -> list[str]:
         f"{len(results.faults)} faults miss one. This table has them and the main faults.",
         "",
         *_dmz(str(results.settings.get("dmz", ""))),
-        *_head("fault", "runs", *HEADLINE),
+        *_head("fault", "runs", *HEADLINE, "processor"),
     ]
     shown = [one for one in results.faults if one.name in MAIN or missed_aims(one)]
     for fault in shown or results.faults:
         cells = (_cell(fault, figure, short=True) for figure in HEADLINE)
-        lines.append(_row(_title(fault, pictures), len(fault.runs), *cells))
+        lines.append(_row(_title(fault, pictures), len(fault.runs), *cells, _cpu(fault)))
     return [*lines, ""]
 
 
@@ -131,16 +136,20 @@ def _dmz(machine: str) -> list[str]:
 
 
 def _table(results: Results, figures: Sequence[str], pictures: str) -> list[str]:
-    lines = _head("fault", "runs", *figures, "measured")
+    lines = _head("fault", "runs", *figures, "processor")
     for fault in results.faults:
         cells = [_cell(fault, figure) for figure in figures]
         if {*cells} != {"-"}:
-            lines.append(_row(_title(fault, pictures), len(fault.runs), *cells, fault.measured))
+            lines.append(_row(_title(fault, pictures), len(fault.runs), *cells, _cpu(fault)))
     return [*lines, ""]
 
 
 def _title(fault: Fault, pictures: str) -> str:
     return f"[{fault.title}]({pictures}/{fault.name}.svg)" if fault.picture else fault.title
+
+
+def _cpu(fault: Fault) -> str:
+    return re.sub(r"\((R|TM)\)| (Processor|CPU|@)", "", fault.cpu)
 
 
 def _head(*names: str) -> list[str]:

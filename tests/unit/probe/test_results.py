@@ -26,8 +26,9 @@ KILLED = Fault(
     [{"vip": 0.6, "writes": 2.5}, {"vip": 0.8, "writes": 2.1}, {"vip": 0.7, "writes": 1.9}],
     "2026-11-24",
     picture=True,
+    cpu="Intel(R) Xeon(R) CPU E5-2680 v4 @ 2.40GHz",
 )
-UNSEEN = Fault("kubelet-stopped", "kubelet stops", {"vip": 0.0}, [{"vip": 0.1}], "2026-11-23")
+UNSEEN = Fault("kubelet-stopped", "kubelet stops", {"vip": 0.0}, [{"vip": 0.1}], cpu="AMD EPYC")
 ALL = Results("Faults", {"advert_ms": 100}, [KILLED, UNSEEN])
 
 
@@ -35,9 +36,9 @@ def test_a_median_above_its_target_is_marked() -> None:
     table = as_markdown(ALL, ["vip", "writes"], "faults")
     assert (
         "| [VIP holder loses power](faults/vip-holder-killed.svg) | 3 "
-        "| 0.60 / 0.70 / 0.80 (≤ 1) | **1.90 / 2.10 / 2.50** (≤ 2) | 2026-11-24 |"
+        "| 0.60 / 0.70 / 0.80 (≤ 1) | **1.90 / 2.10 / 2.50** (≤ 2) | Intel Xeon E5-2680 v4 2.40GHz |"
     ) in table
-    assert "| kubelet stops | 1 | 0.10 (≤ 0.5) | - | 2026-11-23 |" in table
+    assert "| kubelet stops | 1 | 0.10 (≤ 0.5) | - | AMD EPYC |" in table
     assert missed_aims(KILLED) == {"writes": 2.1}
 
 
@@ -54,6 +55,12 @@ def test_the_json_has_the_settings_the_machine_and_every_run() -> None:
 
 def test_a_later_run_can_add_rows_to_earlier_results() -> None:
     assert list(rows(as_json(ALL)).values()) == [KILLED, UNSEEN]
+
+
+def test_a_row_without_a_processor_has_that_of_its_file():
+    stored = json.loads(as_json(Results("", {}, [KILLED, UNSEEN], {"cpu": "another"})))
+    del stored["faults"][0]["cpu"]
+    assert [row.cpu for row in rows(json.dumps(stored)).values()] == ["another", "AMD EPYC"]
 
 
 def test_a_wide_table_shows_medians_and_folds_the_rest():
