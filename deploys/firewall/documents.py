@@ -17,7 +17,15 @@ from homelab.documents.text import enable_unit, header, program, unit
 from homelab.documents.traits import Traits
 from homelab.site import derived
 from homelab.site.model import Machine, Site
-from homelab.site.ports import NODE_PORTS, Port, Source, addresses, forwarded_ports, ports
+from homelab.site.ports import (
+    MESH_NODE_PORT,
+    NODE_PORTS,
+    Port,
+    Source,
+    addresses,
+    forwarded_ports,
+    ports,
+)
 
 RULES = "/etc/nftables.d/homelab.nft"
 CLOSED = "/etc/nftables.d/homelab-closed.nft"
@@ -154,7 +162,7 @@ table inet homelab {{
 {sets}{node_ports}
 	chain input {{
 		type filter hook input priority filter; policy drop;
-		ct state established,related accept
+{_own_refusals_rule(site, machine)}		ct state established,related accept
 		iif lo accept
 		icmp type {{ {ICMP} }} accept
 		icmpv6 type {{ {ICMPV6} }} accept
@@ -184,6 +192,26 @@ def _rule(port: Port, source: Source) -> str:
     from_source = "" if source == "world" else f"ip saddr @{source} "
     to_port = MATCH[port.protocol].format(number=port.number)
     return f'\t\t{from_source}{to_port} accept comment "{port.service}"\n'
+
+
+def _own_refusals_rule(site: Site, machine: Machine) -> str:
+    """Hides from HAProxy that kube-proxy on its own machine refuses a Service without a pod.
+
+    That ICMP error arrives during connect(), so the kernel reports it but goes on connecting, and
+    HAProxy 2.6 spins until its time-out: https://github.com/haproxy/haproxy/issues/2491
+    """
+    numbers: list[int] = []
+    if site.ingress is not None and derived.is_dmz_host(site, machine):
+        numbers += [site.ingress.http_node_port, site.ingress.https_node_port]
+    if derived.has_peers(site) and machine in derived.balancers(site):
+        numbers.append(MESH_NODE_PORT)
+    if not (numbers and site.kubernetes.kube_proxy and derived.is_node(machine)):
+        return ""
+    # The port in the packet that the error quotes (RFC 792). With "ct original proto-dst", nft 1.0
+    # would list it as an invalid type.
+    to_port = f"ct protocol tcp @th,240,16 {{ {', '.join(map(str, numbers))} }}"
+    refusal = "icmp type destination-unreachable icmp code port-unreachable"
+    return f'\t\tiif lo {refusal} {to_port} drop comment "haproxy"\n'
 
 
 def _proxy_rule(site: Site) -> str:

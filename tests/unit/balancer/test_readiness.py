@@ -17,10 +17,12 @@ import pytest
 
 from deploys.balancer.documents import idle
 from deploys.balancer.documents.balancer import CONFIG, SOCKET, haproxy
+from deploys.firewall.documents import ruleset
 from facts.balancer.haproxy import _rows, _server
 from homelab import shell
 from homelab.site import derived
-from homelab.site.model import Ingress
+from homelab.site.model import Ingress, Mesh
+from homelab.site.ports import MESH_NODE_PORT, MESH_PORT
 from tests.e2e.support.rig import in_network
 from tests.unit.documents.document_sites import lab, rack, stage, tool
 
@@ -336,6 +338,26 @@ def test_visitors_get_through_a_port_whose_checks_have_met_a_dead_pod(start, sit
         it.sendall(b"hello")
         with port.accept()[0] as forwarded:
             assert forwarded.recv(5) == b"hello"
+
+
+@pytest.mark.parametrize(
+    ("port", "node_port"), [(80, 30080), (443, 30443), (MESH_PORT, MESH_NODE_PORT)]
+)
+def test_a_service_without_a_pod_does_not_keep_haproxy_busy(start, port, node_port):
+    balancer = start(lab().replace(ingress=Ingress(), mesh=Mesh(id=1, peers=("west.py",))))
+    reject = f"type filter hook input priority 0; tcp dport {{ {node_port}, 31000 }} reject;"
+    rules = f"{ruleset(balancer.site, balancer.machine)}table ip kube {{ chain c {{ {reject} }}; }}"
+    subprocess.run([tool("nft"), "-f", "-"], input=rules, text=True, check=True)
+
+    def count(name):
+        return int(balancer.admin("show activity").partition(f"\n{name}:")[2].split()[0])
+
+    loops, tasks = count("loops"), count("ctxsw")
+    assert balancer.ask("hello\n", port) == ""
+    # A busy loop runs no tasks, so it has hundreds of turns for each.
+    assert count("loops") - loops < 5 * (count("ctxsw") - tasks)
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection((balancer.machine.address, 31000), 30)
 
 
 def test_a_connection_does_not_wait_for_a_dead_machine_as_long_as_for_a_check(start):
