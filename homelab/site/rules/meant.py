@@ -152,6 +152,9 @@ def _field_of_part(key: str, hint: type[Declared], names: Iterable[str]) -> str:
 def _closest_field(key: str, given: Any, hint: type[Declared], names: Iterable[str]) -> str | None:
     """The most similar one of ``names``, which are fields of ``hint``, rather one that can have the
     value. A key of another class is not meant for others: ``coredns=False`` not for ``dns``."""
+    homes = [fields(other)[key] for other in Declared.__subclasses__() if key in fields(other)]
+    if len(homes) == 1 and fits(given, homes[0]):  # right, but in the wrong object
+        return None
     hints = {name: fields(hint)[name] for name in names}
     fitting = [
         n for n, h in hints.items() if fits(given, h) or value_meant(given, h) not in (MISSING, "")
