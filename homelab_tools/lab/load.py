@@ -62,24 +62,25 @@ def load(lab: Lab, files: Given) -> None:
 
 def program_scripts(program: Path) -> tuple[str, str]:
     """Shell that tests whether a node has the program, and shell that installs it from stdin."""
-    target, part = f"{table.BIN}/{program.name}", f"{table.BIN}/.{program.name}.part"
+    target, part = f"{table.BIN}/{program.name}", f"{table.BIN}/.{program.name}.part.$$"
     return (
         f"echo '{sha256(program)}  {target}' | sha256sum --check --status",
-        f"cat >{part}; chmod 0755 {part}; mv {part} {target}",
+        f"trap 'rm -f {part}' EXIT; cat >{part}; chmod 0755 {part}; mv {part} {target}",
     )
 
 
 def image_scripts(image: Image, runtime: str | None) -> tuple[str, str]:
     """The same for an image. CRI-O writes its id without "sha256:"."""
     name = shlex.quote(image.name)
+    part = f"{ARCHIVE}.$$"  # another run may copy at the same time
     add = (
-        f"skopeo copy --quiet docker-archive:{ARCHIVE}:{name} containers-storage:{name}"
+        f"skopeo copy --quiet docker-archive:{part}:{name} containers-storage:{name}"
         if runtime == "cri-o"
-        else f"ctr -n k8s.io images import {ARCHIVE}"
+        else f"ctr -n k8s.io images import {part}"
     )
     return (
         f'crictl inspecti {name} | grep -q \'"id": ".*{image.id.partition(":")[2]}"\'',
-        f"trap 'rm -f {ARCHIVE}' EXIT; cat >{ARCHIVE}; {add}",
+        f"trap 'rm -f {part}' EXIT; cat >{part}; {add}",
     )
 
 
