@@ -12,6 +12,7 @@ from typing import NoReturn
 from homelab import hints
 from homelab_tools import exits
 
+CNIS = ("cilium", "calico", "bridge")
 JSON = "print JSON, for a script"
 
 
@@ -107,5 +108,5 @@ def rehearse() -> Parser:
     parser.add_argument("--kubernetes", required=True, metavar="VERSION", help="for example 1.37.2")
     parser.add_argument("--keep", action="store_true", help="keep the lab after a success, too")
     text = "use another pod network than the site; bridge builds in half the time"
-    parser.add_argument("--cni", choices=("cilium", "calico", "bridge"), help=text)
+    parser.add_argument("--cni", choices=CNIS, help=text)
     return parser

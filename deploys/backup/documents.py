@@ -20,7 +20,7 @@ from homelab.static_pods import FIND_STATIC_PODS
 from operations.etcd import etcdctl
 from operations.kubeadm import KUBECTL, SHARED_PKI
 
-COMMANDS = "/usr/local/lib/homelab"
+COMMANDS = volumes.COMMANDS
 PACKAGE = f"{COMMANDS}/homelab_backup"
 SETTINGS = f"{PACKAGE}/settings.json"
 # The credentials of the two repositories.

@@ -8,7 +8,7 @@ from homelab_tools.conformance.selections import SELECTIONS
 from homelab_tools.lab import plan
 from homelab_tools.lab.debian import SUITES
 from homelab_tools.lab.paths import default_name
-from homelab_tools.options import Parser
+from homelab_tools.options import CNIS, Parser
 
 ABOUT = "Make a cluster on this computer, and break it. Without a command: up, then deploy."
 FILES = "your programs in bin/ and image archives in images/ (or HOMELAB_FILES)"
@@ -44,9 +44,7 @@ def _options(size: bool = False) -> Parser:
         text = "containers (docker, the default) or VMs (libvirt)"
         shared.add_argument("--provider", choices=plan.PROVIDERS, default=none, help=text)
         text = "use another pod network than the site; bridge builds in half the time"
-        shared.add_argument(
-            "--cni", choices=("cilium", "calico", "bridge"), default=none, help=text
-        )
+        shared.add_argument("--cni", choices=CNIS, default=none, help=text)
         text = "use another container runtime than the site"
         shared.add_argument("--runtime", choices=("containerd", "cri-o"), default=none, help=text)
         shared.add_argument("--files", metavar="FOLDER", default=none, help=FILES)

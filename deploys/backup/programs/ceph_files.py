@@ -19,7 +19,9 @@ from . import Failure
 from .plane import explained, run
 from .settings import Settings
 
-NAMESPACE, DRIVER = "rook-ceph", "rook-ceph.cephfs.csi.ceph.com"
+COMMAND = "ceph-volumes"
+NAMESPACE = "rook-ceph"  # as in homelab.paths, which a machine does not have
+DRIVER = f"{NAMESPACE}.cephfs.csi.ceph.com"
 NAME = "homelab-backup"  # of the pod, its claim and volume, and of each snapshot in Ceph
 PREFIX = "ceph-"  # of the folder in restic's snapshot; those of local-path begin with "pvc-"
 PATH = re.compile(r"/volumes/(\w[\w.-]*)/(\w[\w.-]*)/(\w[\w-]*)")

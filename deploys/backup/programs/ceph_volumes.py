@@ -16,7 +16,7 @@ from pathlib import Path
 
 from . import NO_RETRY, Failure, ceph_files, volume_backup, volume_reader, volume_restore, volumes
 from . import volume_files as files
-from .ceph_files import Subvolume
+from .ceph_files import COMMAND, Subvolume
 from .plane import explained
 from .restic import Restic
 from .settings import Settings
@@ -24,7 +24,6 @@ from .volume_records import Record, Volume, locked, saved_as
 from .volume_repository import read_back
 from .volume_snapshots import REPLACED, Copy, Wish
 
-COMMAND = "ceph-volumes"
 ELSEWHERE = "restore into a new claim, with --source"
 UNSAVED = f"nothing was changed, because the present data can't be saved; you can {ELSEWHERE}"
 

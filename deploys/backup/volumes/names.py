@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from deploys.backup.programs.ceph_files import PREFIX
+from deploys.backup.programs.ceph_files import COMMAND, PREFIX
 from homelab.documents import job
 
 NAME = "homelab-volumes"
 FOLDER = "/etc/kubernetes/homelab/volumes"
-RESTIC = "/usr/local/lib/homelab/restic-volumes"  # restic with this repository and its password
-PROGRAM = "/usr/local/lib/homelab/volumes"
+COMMANDS = "/usr/local/lib/homelab"
+RESTIC = f"{COMMANDS}/restic-volumes"  # restic with this repository and its password
+PROGRAM = f"{COMMANDS}/volumes"
 VOLUMES = "/var/lib/local-path"  # of the StorageClass in platform/storage
 UNITS = job.UNITS
 TIMER = f"{NAME}.timer"
@@ -16,4 +17,4 @@ TIMER = f"{NAME}.timer"
 
 def program_for(folder: str) -> str:
     """The command that plans, restores, keeps and accepts this volume."""
-    return "/usr/local/lib/homelab/ceph-volumes" if folder.startswith(PREFIX) else PROGRAM
+    return f"{COMMANDS}/{COMMAND}" if folder.startswith(PREFIX) else PROGRAM
