@@ -101,7 +101,8 @@ def _start_run(strict: bool, restores: bool) -> Run:
     lock_all(hosts)
     surveys = ask_all(hosts, lambda h: _read_survey(h, site, strict))
     site = site if restores else keep_ipam(site, surveys)  # a restore keeps the backup's
-    found = [p for p in problems(site, surveys) if not (restores and p.condition in OF_THE_CLUSTER)]
+    found = problems(site, surveys, vms=host.data.get("check") == "vms")
+    found = [p for p in found if not (restores and p.condition in OF_THE_CLUSTER)]
     for warning in (problem for problem in found if not problem.fatal):
         logger.warning(f"preflight: {warning}")
     fatal = [p for p in found if p.fatal and (strict or _stops_a_reset(p))]

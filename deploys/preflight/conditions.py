@@ -210,12 +210,12 @@ CONDITIONS: tuple[Condition, ...] = (
 )  # fmt: skip
 
 
-def problems(site: Site, surveys: Mapping[str, Survey]) -> list[Problem]:
+def problems(site: Site, surveys: Mapping[str, Survey], vms: bool = False) -> list[Problem]:
     """All problems of all surveyed machines, in the order of declaration."""
     found: list[Problem] = []
     for machine in site.machines:
         if machine.name in surveys:
-            view = View(site, machine, surveys[machine.name], surveys)
+            view = View(site, machine, surveys[machine.name], surveys, vms)
             for condition in CONDITIONS:
                 found += condition(view)
     return found

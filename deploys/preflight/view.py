@@ -33,6 +33,7 @@ class View:
     machine: Machine
     survey: Survey
     all: Mapping[str, Survey]
+    vms: bool = False  # the owner asks about VMs, also without KubeVirt
 
     def problem(self, condition: str, value: object, fix: str, fatal: bool = True) -> Problem:
         return Problem(self.machine.name, condition, str(value), fix, fatal)

@@ -18,11 +18,11 @@ from homelab.site.rules.cilium import value_at
 def virtual_machines(view: View) -> Iterator[Problem]:
     workers = [one for one in derived.with_role(view.site, "worker") if one.name in view.all]
     with_agent = [one for one in workers if view.all[one.name].has_kubevirt]
-    if not with_agent or view.machine not in workers:
+    if not (with_agent or view.vms) or view.machine not in workers:
         return
     if view.machine in with_agent or not view.machine.taints:
         yield from _kvm(view)
-    if view.machine == with_agent[0]:
+    if view.machine == (with_agent or workers)[0]:
         yield from _services(view)
 
 

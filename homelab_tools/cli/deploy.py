@@ -14,6 +14,7 @@ from homelab_tools.cli.common import Command, inventory_option
 @runs.dry_option
 @runs.network_option
 @runs.only_option
+@runs.check_option
 @runs.start_option
 @runs.without_backup_option
 @runs.ignore_ceph_option

@@ -19,6 +19,9 @@ network_option = click.option(
     "--network-only", is_flag=True, help="Only bonds, VLANs, addresses and routes."
 )
 only_option = click.option("--only", metavar="MACHINE", help="Upgrade only this machine.")
+check_option = click.option(
+    "--check", type=click.Choice(["vms"]), help="Also warn of workers that can run no VM."
+)
 start_option = click.option(
     "--start", type=click.Choice(["empty"]), help="Make a new cluster although a backup exists."
 )

@@ -81,3 +81,11 @@ def test_a_tainted_worker_counts_only_with_the_agent():
 def test_one_warning_if_cilium_translates_only_in_sockets(kube_proxy, values, count):
     own = rack().kubernetes.replace(cni="cilium", kube_proxy=kube_proxy, cilium_values=values)
     assert len(warnings(rack().replace(kubernetes=own), "Cilium", ["x1", "x2"])) == count
+
+
+def test_an_owner_can_ask_before_kubevirt_runs():
+    site = lab()
+    surveys = {name: replace(one, vms_lack=["/dev/kvm"]) for name, one in sound(site).items()}
+    added = [one for one in problems(site, surveys, vms=True) if one not in problems(site, surveys)]
+    assert ("w1", "KVM for KubeVirt") in [(one.machine, one.condition) for one in added]
+    assert not any(one.fatal for one in added)
