@@ -35,3 +35,14 @@ end_static_pods() ( # CONTAINER…: kubelet starts them again
 	pids=$(static_pod_pids "$@") || exit 1
 	for pid in $pids; do kill "$pid" 2>/dev/null || :; done
 )
+
+# An API server closes its port at once, but then waits a minute for watches, which never end. Its own
+# kubelet can't report meanwhile, so the node would become NotReady. Other requests get five seconds.
+# https://github.com/kubernetes/apiserver/blob/v0.36.4/pkg/server/genericapiserver.go, ShutdownTimeout
+end_api_server() (
+	pids=$(static_pod_pids kube-apiserver) || exit 1
+	for pid in $pids; do
+		kill "$pid" 2>/dev/null || continue
+		timeout 5 tail -s 0.1 --pid="$pid" -f /dev/null || kill -KILL "$pid" 2>/dev/null || :
+	done
+)

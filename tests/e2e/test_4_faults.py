@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
+
 import pytest
 
 from homelab.site import derived
 from homelab_tools.probe.results import NOT_SEEN_S
-from tests.e2e.support.faults import FAULTS, Fault
-from tests.e2e.support.health import RENEWED_S, wait_until_healthy
+from tests.e2e.support.faults import FAULTS, PLANNED, Fault
+from tests.e2e.support.health import RENEWED_S, nodes_stay_ready, wait_until_healthy
 from tests.e2e.support.measuring import measure
 from tests.e2e.support.report import Report
 from tests.e2e.support.rig import Rig
@@ -40,7 +42,8 @@ def test_a_fault(rig: Rig, report: Report, repeats: int, fault: Fault) -> None:
         pytest.skip(f"only with {fault.cni}")
     for number in range(repeats):
         wait_until_healthy(rig, heard_s=RENEWED_S)
-        measured = measure(rig, fault, rig.unique(f"{fault.name}-{number}"))
+        with nodes_stay_ready(rig) if fault.aims is PLANNED else nullcontext():
+            measured = measure(rig, fault, rig.unique(f"{fault.name}-{number}"))
         report.add(fault, measured)
         print(f"{fault.title} ({measured.victim}): {measured.seconds}, failed {measured.failed}")
 

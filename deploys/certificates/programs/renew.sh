@@ -42,13 +42,21 @@ replace_damaged() {
 restart_static_pods() {
 	eval "$remember" # it also defines the functions of homelab/static_pods.sh
 	rm -f "$before"/*.yaml # without the copies, the gate waits for new processes
+	if [ "$mode" = guarded ]; then
+		# Pods reach the API server without HAProxy. It leaves their Service when it ends, and needs
+		# etcd for that.
+		end_api_server
+		end_static_pods etcd kube-controller-manager kube-scheduler
+		return
+	fi
 	end_static_pods etcd
-	# An API server without etcd exits, and kubelet starts it again only after a pause.
+	# Without etcd's quorum an API server exits, and kubelet starts it again only after a pause.
 	for _ in $(seq 60); do
 		sleep 1
 		! curl -s -m 2 http://127.0.0.1:2381/health | grep -q true || break
 	done
-	end_static_pods kube-apiserver kube-controller-manager kube-scheduler
+	end_api_server
+	end_static_pods kube-controller-manager kube-scheduler
 }
 
 # kubelet renews its own certificate, but not if that has expired.

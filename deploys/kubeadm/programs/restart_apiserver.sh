@@ -3,4 +3,4 @@
 # waits for the new process, because the copy of the manifest is deleted.
 : "${before?}"
 outdated=$(find_outdated)
-[ -z "$outdated" ] || { rm -f "$before/kube-apiserver.yaml"; kill "${outdated%% *}"; }
+[ -z "$outdated" ] || { rm -f "$before/kube-apiserver.yaml"; end_api_server; }

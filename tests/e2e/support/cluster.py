@@ -56,6 +56,13 @@ class Cluster:
         """The nodes whose Ready condition is not True."""
         return [name for name, node in self.nodes().items() if not ready(node)]
 
+    def ready_since(self):
+        """When each node last became Ready or NotReady. Services drop the pods of the latter."""
+        return {
+            name: next(c.last_transition_time for c in node.status.conditions if c.type == "Ready")
+            for name, node in self.nodes().items()
+        }
+
     def renewed(self) -> dict[str, datetime.datetime]:
         """The time of each kubelet's last lease renewal. After a machine died, its node stays
         Ready for 40 s."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import datetime
 import shlex
+from contextlib import contextmanager
 
 from homelab.site import derived
 from operations.conditions import static_pods
@@ -36,6 +37,15 @@ def wait_until_healthy(rig: Rig, timeout: float | None = None, heard_s: float = 
         usual = CILIUM_S if rig.site.kubernetes.cni == "cilium" else HEALTHY_S
         timeout = EMULATED_S if rig.emulated else usual
     return wait_for(conditions(rig, since), timeout)
+
+
+@contextmanager
+def nodes_stay_ready(rig):
+    with Cluster(rig) as cluster:
+        before = cluster.ready_since()
+    yield
+    with Cluster(rig) as cluster:
+        assert cluster.ready_since() == before, "a node was NotReady"
 
 
 def conditions(rig: Rig, since: datetime.datetime) -> list[Condition]:

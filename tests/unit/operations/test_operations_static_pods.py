@@ -23,7 +23,18 @@ def test_an_older_process_of_another_pod_is_neither_found_nor_ended(machine):
     wait_until(lambda: machine.does("pgrep -r RS -x etcd") == f"{other}\n", "only etcd has ended")
 
 
-@pytest.mark.parametrize("call", ["static_pods", "static_pod_pids etcd", "end_static_pods etcd"])
+def test_an_api_server_that_waits_for_watches_is_killed(machine):
+    machine.program("crictl", CRICTL)
+    other = start(machine, "kube-apiserver", FROM_THE_API)
+    start(machine, "kube-apiserver", "env --ignore-signal=TERM")
+    machine.does(f"{FIND_STATIC_PODS}end_api_server")
+    left = "pgrep -r RS -x kube-apiserver"
+    wait_until(lambda: machine.does(left) == f"{other}\n", "only the real one has ended")
+
+
+@pytest.mark.parametrize(
+    "call", ["static_pods", "static_pod_pids etcd", "end_static_pods etcd", "end_api_server"]
+)
 def test_a_runtime_that_does_not_answer_is_a_failure(machine, call):
     machine.program("crictl", CRICTL)
     assert machine.does(FIND_STATIC_PODS + call) == ""
