@@ -15,6 +15,9 @@ UNITS = "/etc/systemd/system"
 # first failure since then. systemd itself forgets both at a reboot.
 STAMPS = "/var/lib/homelab/jobs"
 NO_RETRY = 75  # exit code of a failure that only the timer's next run should try again
+# system.slice goes before all pods, also before etcd, and Nice= counts only within a cgroup:
+# sched(7), "The nice value and group scheduling". A slice without a file has the default weight.
+SLICE = "homelab.slice"
 ON_CONTROL_PLANE = "ConditionPathExists=/etc/kubernetes/admin.conf"
 _STAMP = (
     f"mkdir -p {STAMPS}; if [ $$SERVICE_RESULT = success ]; "
@@ -47,6 +50,7 @@ Description={self.what}
 
 [Service]
 Type=oneshot
+Slice={SLICE}
 ExecStart={self.command}
 TimeoutStartSec={self.limit}
 Restart=on-failure

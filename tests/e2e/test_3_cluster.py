@@ -117,3 +117,16 @@ def test_the_audit_log_names_user_and_action(rig: Rig, cluster: Cluster) -> None
         for machine in rig.control_planes
     ]
     assert any(count not in ("", "0") for count in found), found
+
+
+def test_jobs_and_logins_lack_the_weight_of_the_machines_services(rig):
+    machine = rig.control_planes[0]
+
+    def weight(of_slice):
+        files = f"/sys/fs/cgroup/{of_slice}/cpu.weight /sys/fs/cgroup/cpu/{of_slice}/cpu.shares"
+        return int(rig.root(machine, f"cat {files} 2>/dev/null || :"))
+
+    rig.root(machine, "systemctl start homelab-renewal")
+    job = rig.root(machine, "systemctl show -P Slice homelab-renewal").strip()
+    login = rig.root(machine, "grep -o '[a-z]*[.]slice' /proc/self/cgroup").split()[0]
+    assert weight(job) == weight(login) == weight("system.slice") / 10

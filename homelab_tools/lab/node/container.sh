@@ -20,3 +20,7 @@ rm -f /usr/lib/sysctl.d/*.conf
 
 # The entry script creates them.
 rm -f /etc/hosts /etc/resolv.conf
+
+# On Debian, pam_systemd puts logins there. In system.slice, each command would go before etcd.
+mkdir -p /etc/systemd/system/ssh.service.d
+printf '[Service]\nSlice=user.slice\n' >/etc/systemd/system/ssh.service.d/lab.conf
