@@ -40,11 +40,14 @@ def marks(fault: Fault) -> list[pytest.MarkDecorator]:
 def test_a_fault(rig: Rig, report: Report, repeats: int, fault: Fault) -> None:
     if fault.cni not in ("", rig.site.kubernetes.cni):
         pytest.skip(f"only with {fault.cni}")
+    stored = report.rows.get(fault.name)
+    is_published = stored is None or repeats >= len(stored.runs)  # one run does not replace five
     for number in range(repeats):
         wait_until_healthy(rig, heard_s=RENEWED_S)
         with nodes_stay_ready(rig) if fault.aims is PLANNED else nullcontext():
             measured = measure(rig, fault, rig.unique(f"{fault.name}-{number}"))
-        report.add(fault, measured)
+        if is_published:
+            report.add(fault, measured)
         print(f"{fault.title} ({measured.victim}): {measured.seconds}, failed {measured.failed}")
 
         broken = [verdict for verdict in measured.verdicts if verdict.faults]
