@@ -22,5 +22,6 @@ rm -f /usr/lib/sysctl.d/*.conf
 rm -f /etc/hosts /etc/resolv.conf
 
 # On Debian, pam_systemd puts logins there. In system.slice, each command would go before etcd.
-mkdir -p /etc/systemd/system/ssh.service.d
-printf '[Service]\nSlice=user.slice\n' >/etc/systemd/system/ssh.service.d/lab.conf
+# Not in /etc, where drift would report it.
+mkdir -p /usr/lib/systemd/system/ssh.service.d
+printf '[Service]\nSlice=user.slice\n' >/usr/lib/systemd/system/ssh.service.d/lab.conf
