@@ -41,12 +41,12 @@ def test_a_fault(rig: Rig, report: Report, repeats: int, fault: Fault) -> None:
     if fault.cni not in ("", rig.site.kubernetes.cni):
         pytest.skip(f"only with {fault.cni}")
     stored = report.rows.get(fault.name)
-    is_published = stored is None or repeats >= len(stored.runs)  # one run does not replace five
+    keeps_five = stored and repeats < 5 <= len(stored.runs) and report.folder.name != "latest"
     for number in range(repeats):
         wait_until_healthy(rig, heard_s=RENEWED_S)
         with nodes_stay_ready(rig) if fault.aims is PLANNED else nullcontext():
             measured = measure(rig, fault, rig.unique(f"{fault.name}-{number}"))
-        if is_published:
+        if not keeps_five:
             report.add(fault, measured)
         print(f"{fault.title} ({measured.victim}): {measured.seconds}, failed {measured.failed}")
 
