@@ -34,6 +34,7 @@ CHECKERS = (
         "qemu-system-x86",
         "restic",
         "iptables",
+        "socat",
     ),
 )
 CHROMIUM = "chromium-headless-shell"  # it needs no display

@@ -5,7 +5,7 @@ is lost, the three adverts of the RFC are missed every few minutes without a fau
 once in a year. The duration of each fault with the default interval of 100 ms:
 
 - the holder's machine dead, frozen or cut off: 6 x 100 ms and the skew, then gratuitous ARP.
-- keepalived dead (-9): the same. systemd deletes the address at once, so no two machines have it.
+- keepalived dead (-9): systemd runs a script that deletes the address, and resigns in its place.
 - HAProxy dead: systemd writes the state file, keepalived notices it by inotify and resigns
   (priority 0). A backup takes over after its skew, ``(256 - priority) / 256`` of an advert: 35 ms.
 - HAProxy hung: two failed runs of the script, at most 1 + 1 + 0.5 s.
@@ -16,6 +16,9 @@ once in a year. The duration of each fault with the default interval of 100 ms:
 
 from __future__ import annotations
 
+from base64 import b64encode
+
+from deploys.balancer.documents.advert import resignation
 from deploys.balancer.documents.balancer import STATE
 from deploys.networking.documents.ports import interface
 from homelab.documents.document import Document, Layer, Rewrite
@@ -177,6 +180,7 @@ def check(site: Site, machine: Machine) -> str:
         api_port=derived.balanced_port(site),
         peers=" ".join(peers),
         seconds=f"{site.timings.check_timeout_ms / 1000:g}",
+        release=RELEASE,
     )
 
 
@@ -189,7 +193,12 @@ def release(site: Site, machine: Machine, traits: Traits) -> str:
         "deploys/balancer/programs/vip_release.sh",
         vip=site.api.vip,
         interface=interface(site, machine, traits),
-        peers=len(derived.balancers(site)) - 1,
+        address=machine.address,
+        adverts=" ".join(
+            f"{peer.address}:{b64encode(resignation(site, machine, peer)).decode()}"
+            for peer in derived.balancers(site)
+            if peer.name != machine.name
+        ),
         resigned=f"{advert_s:g}",
         died=f"{advert_s * (site.timings.advert_fall + 1):g}",
     )

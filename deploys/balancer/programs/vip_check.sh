@@ -1,9 +1,10 @@
 #!/bin/bash
-# keepalived's check of HAProxy. Bash opens /dev/tcp itself, so no other process is started.
+# keepalived's check of HAProxy. Bash opens /dev/tcp itself, so a passed check starts no process.
 # 200: HAProxy serves its clients; 503: it runs, but has no API server; 206: it has one, but it would
 # be the DMZ host and can't reach the ingress, e.g. because its pod network is starting.
-: "${port?}" "${api_port?}" "${peers?}" "${seconds?}"
+: "${port?}" "${api_port?}" "${peers?}" "${seconds?}" "${release?}"
 exec 2>/dev/null
+trap '[ $? = 0 ] || { "$release" check-failed >/dev/null 3>&- & }' EXIT
 exec 3<>"/dev/tcp/127.0.0.1/$port" || exit 1
 printf 'GET /alive HTTP/1.0\r\n\r\n' >&3
 read -r -t "$seconds" -u 3 _ status _ || exit 1

@@ -3,20 +3,39 @@
 # Without the address it can't send them anything, so one that waits for an answer or watches
 # would notice it only by its own time-out: 30 s for Kubernetes' clients.
 # systemd also runs this after keepalived has ended or died; then MAINPID is not set.
-: "${vip?}" "${interface?}" "${peers?}" "${resigned?}" "${died?}"
-[ "$peers" -gt 0 ] || exit 0 # the connections go on when keepalived is back
-if [ -n "${MAINPID:-}" ] && kill "$MAINPID"; then
-	# It gives up the address at once, but ends a second later: vrrp_daemon.c, vrrp_terminate_phase1.
-	for _ in $(seq 50); do
-		[ -n "$(ip -4 -o address show to "$vip")" ] || break
+# With the word check-failed it only watches: keepalived decides whether the VIP moves.
+: "${vip?}" "${interface?}" "${address?}" "${adverts?}" "${resigned?}" "${died?}"
+[ -n "$adverts" ] || exit 0 # no other balancer: the connections go on when keepalived is back
+
+is_held() { [ -n "$(ip -4 -o address show to "$vip")" ]; }
+await_release() { # TRIES
+	for _ in $(seq "$1"); do
+		is_held || return 0
 		sleep 0.02
 	done
-fi
-# If only its main process has died, the other one has resigned.
+	return 1
+}
+
+# In place of a dead keepalived. Otherwise the others would wait until they miss its adverts.
+resign() {
+	for advert in $adverts; do
+		echo "${advert#*:}" | base64 -d |
+			socat -u - "IP4-SENDTO:${advert%:*}:112,bind=$address,ttl=255" || takeover=$died
+	done
+}
+
 takeover=$resigned
-! ip -4 address delete "$vip/32" dev "$interface" 2>/dev/null || takeover=$died
-[ -n "$(ss -Htn src "$vip")" ] || exit 0
+if [ "${1:-}" = check-failed ]; then
+	[ -n "$(ss -Htn state established src "$vip")" ] && await_release 20 || exit 0
+else
+	# It gives up the address at once, but ends a second later: vrrp_daemon.c, vrrp_terminate_phase1.
+	[ -z "${MAINPID:-}" ] || ! kill "$MAINPID" || await_release 50
+	# If only its main process has died, the other one has resigned.
+	! ip -4 address delete "$vip/32" dev "$interface" 2>/dev/null || resign
+	[ -n "$(ss -Htn src "$vip")" ] || exit 0
+fi
 sleep "$takeover" # the clients connect again at once, and must find the new holder
+! is_held || exit 0
 
 # The address is back only for the resets. It expires by itself if this script is killed.
 ip -4 address add "$vip/32" dev lo scope host valid_lft 2 preferred_lft 2

@@ -6,9 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from deploys.balancer.documents.vip import release
+from deploys.balancer.documents.balancer import STATE
+from deploys.balancer.documents.vip import RELEASE, SCRIPT, check, config, release
 from homelab.documents.traits import Traits
 from tests.unit.documents.document_sites import lab, shell, tool
+from tests.unit.operations.sandbox import Sandbox, wait_until
 
 VIP = lab().api.vip
 ALONE = lab(machines=lab().machines[:1], allow_no_ha=True)
@@ -37,7 +39,12 @@ keepalived = subprocess.Popen(["sh", "-c", KEEPALIVED], **pipes)
 for process in (*clients, keepalived):
     process.stdout.readline()
 known = dict(MAINPID=str(keepalived.pid)) if how == "stopped" else dict()
-subprocess.run(["sh", script], env=os.environ | known, check=True)
+if how == "gave-up":
+    subprocess.run("ip address delete {VIP}/32 dev eth0".split(), check=True)
+if how in ("gave-up", "failed-once"):  # there is no HAProxy
+    assert subprocess.run(["bash", script + "-check"]).returncode == 1
+else:
+    subprocess.run(["sh", script], env=os.environ | known, check=True)
 print(*(client.communicate("")[0].strip() for client in clients))
 keepalived.communicate("")
 """
@@ -52,19 +59,50 @@ ip -n far address add {lab().network.gateway}/24 dev eth0; ip -n far link set et
 def after(folder, site, how, patience):
     """What the two clients say, and the interfaces that have the VIP."""
     tool("ss")
-    config = Path("/proc/config.gz")
-    if config.exists() and b"INET_DIAG_DESTROY=y" not in gzip.decompress(config.read_bytes()):
+    kernel = Path("/proc/config.gz")
+    if kernel.exists() and b"INET_DIAG_DESTROY=y" not in gzip.decompress(kernel.read_bytes()):
         pytest.skip("this kernel can't close the sockets of a process; Debian's can")
     (folder / "release").write_text(release(site, site.machines[0], Traits(interface="eth0")))
+    (folder / "release").chmod(0o755)
+    checks = check(site, site.machines[0]).replace(RELEASE, f"{folder}/release")
+    (folder / "release-check").write_text(checks)
     (folder / "holder.py").write_text(HOLDER)
     run = f"{sys.executable} {folder}/holder.py {folder}/release {how} {patience}"
     held = f"ip -o address show to {VIP} | cut -d' ' -f2"
     return shell(f"{NETWORK}{run}\n{held}", namespace=True).split()
 
 
-@pytest.mark.parametrize("how", ["stopped", "died"])
+@pytest.mark.parametrize("how", ["stopped", "died", "gave-up"])
 def test_waiting_clients_are_told(tmp_path, how):
     assert after(tmp_path, lab(), how, 10) == ["told", "told"]
+
+
+def test_a_failed_check_cuts_nothing_while_the_vip_stays(tmp_path):
+    assert after(tmp_path, lab(), "failed-once", 1.5) == ["waits", "waits", "eth0"]
+
+
+def test_the_real_keepalived_takes_the_vip_from_a_dead_one_without_missed_adverts(tmp_path):
+    """By itself, it would wait for 100 s."""
+    tool("socat")
+    site = lab(timings=lab().timings.replace(advert_ms=1000, advert_fall=100))
+    traits, (first, second) = Traits(interface="eth0"), site.machines[:2]
+    (tmp_path / "config").write_text(config(site, second, traits).replace(SCRIPT, "/usr/bin/true"))
+    (tmp_path / "release").write_text(release(site, first, traits))
+    log = tmp_path / "log"
+    log.touch()
+    with Sandbox(tmp_path) as sandbox:
+
+        def does(script):
+            said = sandbox.run("sh", "-ec", script)
+            assert said.code == 0, said.err
+            return said.out
+
+        does(f"""{NETWORK}ip -n far address add {second.address}/24 dev eth0
+            mkdir /run/homelab; echo 0 >{STATE}
+            ip netns exec far {tool("keepalived")} -nlP -f {tmp_path}/config >{log} 2>&1 &""")
+        wait_until(lambda: "BACKUP STATE" in log.read_text(), "it listens")
+        assert not does(f"sh {tmp_path}/release; ip address show to {VIP}")
+        wait_until(lambda: does(f"ip -n far address show to {VIP}"), "it has the VIP", 30)
 
 
 def test_the_only_balancer_keeps_its_connections(tmp_path):
