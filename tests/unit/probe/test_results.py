@@ -36,7 +36,8 @@ def test_a_median_above_its_target_is_marked() -> None:
     table = as_markdown(ALL, ["vip", "writes"], "faults")
     assert (
         "| [VIP holder loses power](faults/vip-holder-killed.svg) | 3 "
-        "| 0.60 / 0.70 / 0.80 (≤ 1) | **1.90 / 2.10 / 2.50** (≤ 2) | Intel Xeon E5-2680 v4 2.40GHz |"
+        "| 0.60 / 0.70 / 0.80 (≤ 1) | **1.90 / 2.10 / 2.50** (≤ 2) "
+        "| Intel Xeon E5-2680 v4 2.40GHz |"
     ) in table
     assert "| kubelet stops | 1 | 0.10 (≤ 0.5) | - | AMD EPYC |" in table
     assert missed_aims(KILLED) == {"writes": 2.1}
