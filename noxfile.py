@@ -34,7 +34,6 @@ CHECKERS = (
         "qemu-system-x86",
         "restic",
         "iptables",
-        "socat",
     ),
 )
 CHROMIUM = "chromium-headless-shell"  # it needs no display

@@ -18,7 +18,7 @@ EVERYWHERE = (
 TIME = ("systemd-timesyncd",)
 NODE = ("conntrack", "ebtables", "iptables", "kmod", "socat", "util-linux")
 CONTROL_PLANE = ("fio",)
-BALANCER = ("haproxy", "iputils-ping", "keepalived", "socat")
+BALANCER = ("haproxy", "iputils-ping", "keepalived")
 
 
 def needed_packages(site: Site, machine: Machine, container: bool) -> tuple[str, ...]:

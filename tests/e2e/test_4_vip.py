@@ -21,19 +21,19 @@ END"""
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("verb", ["stop", "kill -s KILL"])
-def test_a_waiting_client_is_told_that_the_vip_has_left(rig, verb):
+@pytest.mark.parametrize("how", ["stop keepalived", "kill -s 9 keepalived", "kill -s STOP haproxy"])
+def test_a_waiting_client_is_told_that_the_vip_has_left(rig, how):
     """It sends nothing, as in a watch, so the new holder can't tell it."""
     first, access = balancers.holder(rig), rig.access
     plain = socket.create_connection((rig.vip, access.port), timeout=10)
     with access.client().wrap_socket(plain, server_hostname=access.name) as line:
         line.suppress_ragged_eofs = False
-        rig.root(first, f"systemctl {verb} keepalived")
+        rig.root(first, f"systemctl {how}")
         try:
             with pytest.raises((ConnectionResetError, ssl.SSLEOFError)):
                 line.recv(1)
         finally:
-            rig.root(first, "systemctl start keepalived")
+            rig.root(first, "systemctl kill -s CONT haproxy; systemctl start keepalived")
     one = Condition("one holder", lambda: "" if len(balancers.holders(rig)) == 1 else "not one")
     wait_for([one], SETTLED_S)
     assert rig.root(first, "ip -o -4 address show dev lo to " + rig.vip) == ""

@@ -16,8 +16,6 @@ once in a year. The duration of each fault with the default interval of 100 ms:
 
 from __future__ import annotations
 
-from base64 import b64encode
-
 from deploys.balancer.documents.advert import resignation
 from deploys.balancer.documents.balancer import STATE
 from deploys.networking.documents.ports import interface
@@ -55,11 +53,11 @@ def keepalived(site: Site, machine: Machine, traits: Traits) -> Layer:
         name="keepalived",
         documents=(
             Document(CONFIG, config(site, machine, traits)),
+            Document(RELEASE, release(site, machine, traits), mode=0o755),
             Document(SCRIPT, check(site, machine), mode=0o755),
             Document(
                 "/etc/systemd/system/keepalived.service.d/homelab.conf", unit(site, "vip", drop_in)
             ),
-            Document(RELEASE, release(site, machine, traits), mode=0o755),
             Document(ON_STOP, unit(site, "vip", STOPPING)),
         ),
         # keepalived refuses a script that does not exist yet, or is in a folder like /tmp.
@@ -195,8 +193,8 @@ def release(site: Site, machine: Machine, traits: Traits) -> str:
         interface=interface(site, machine, traits),
         address=machine.address,
         adverts=" ".join(
-            f"{peer.address}:{b64encode(resignation(site, machine, peer)).decode()}"
-            for peer in derived.balancers(site)
+            f"{peer.address}:{resignation(site, machine, peer).hex()}"
+            for peer in reversed(derived.balancers(site))  # the one that reacts first comes last
             if peer.name != machine.name
         ),
         resigned=f"{advert_s:g}",

@@ -7,7 +7,7 @@
 : "${vip?}" "${interface?}" "${address?}" "${adverts?}" "${resigned?}" "${died?}"
 [ -n "$adverts" ] || exit 0 # no other balancer: the connections go on when keepalived is back
 
-is_held() { [ -n "$(ip -4 -o address show to "$vip")" ]; }
+is_held() { [ -n "$(ip -4 -o address show dev "$interface" to "$vip")" ]; }
 await_release() { # TRIES
 	for _ in $(seq "$1"); do
 		is_held || return 0
@@ -17,11 +17,16 @@ await_release() { # TRIES
 }
 
 # In place of a dead keepalived. Otherwise the others would wait until they miss its adverts.
+# From one process: a backup that gets this after the new holder's first advert takes the VIP too.
 resign() {
-	for advert in $adverts; do
-		echo "${advert#*:}" | base64 -d |
-			socat -u - "IP4-SENDTO:${advert%:*}:112,bind=$address,ttl=255" || takeover=$died
-	done
+	python3 -ISc '
+import socket, sys
+vrrp = socket.socket(socket.AF_INET, socket.SOCK_RAW, 112)
+vrrp.setsockopt(socket.IPPROTO_IP, socket.IP_TTL, 255)
+vrrp.bind((sys.argv[1], 0))
+for peer, advert in (word.split(":") for word in sys.argv[2].split()):
+    vrrp.sendto(bytes.fromhex(advert), (peer, 0))
+' "$address" "$adverts" || takeover=$died
 }
 
 takeover=$resigned
@@ -38,6 +43,7 @@ sleep "$takeover" # the clients connect again at once, and must find the new hol
 ! is_held || exit 0
 
 # The address is back only for the resets. It expires by itself if this script is killed.
+trap '' TERM
 ip -4 address add "$vip/32" dev lo scope host valid_lft 2 preferred_lft 2
 ss -Htn --kill src "$vip" not dst "$vip" >/dev/null
 ip -4 address delete "$vip/32" dev lo

@@ -83,7 +83,6 @@ def test_a_failed_check_cuts_nothing_while_the_vip_stays(tmp_path):
 
 def test_the_real_keepalived_takes_the_vip_from_a_dead_one_without_missed_adverts(tmp_path):
     """By itself, it would wait for 100 s."""
-    tool("socat")
     site = lab(timings=lab().timings.replace(advert_ms=1000, advert_fall=100))
     traits, (first, second) = Traits(interface="eth0"), site.machines[:2]
     (tmp_path / "config").write_text(config(site, second, traits).replace(SCRIPT, "/usr/bin/true"))
