@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from homelab import shell
 from homelab.documents import kept
 from homelab.site import derived
 from homelab.site.model import Machine, Site
@@ -153,18 +154,24 @@ def machine_sound(site: Site, machine: Machine) -> list[Condition]:
     return conditions
 
 
-def etcd_healthy(members: int) -> list[Condition]:
-    """etcd has ``members`` voters, all healthy and with the same leader, and no alarm."""
+def etcd_healthy(members: int, joining: int = 0) -> list[Condition]:
+    """etcd has ``members`` voters, all healthy and with the same leader, and no alarm.
+
+    ``joining``: so many more may vote, because a run has ended during their join.
+    """
+    most = members + joining
+    number = f"{members} to {most}" if joining else members
+    counted = f"NR >= {members} && NR <= {most}" if joining else f"NR == {members}"
     ctl = f"{etcdctl(['127.0.0.1'])} --command-timeout=8s"
     look = f"sudo {ctl} endpoint status --cluster -w table"
     return [
         Condition(
-            f"etcd has {members} members, all voters",
+            f"etcd has {number} members, all voters",
             f"list=$({ctl} member list); echo \"$list\" | awk -F', ' '"
             '$2 != "started" || $6 != "false" '
             '{bad = bad " " $3 "(" $2 (($6 == "true") ? ", learner" : "") ")"} '
             'END {print NR " members," (bad ? " not voting:" bad : " all vote"); '
-            f"exit !(NR == {members} && !bad)}}'",
+            f"exit !({counted} && !bad)}}'",
             look,
         ),
         Condition(
@@ -285,13 +292,12 @@ def static_pods(site: Site) -> list[Condition]:
 
 def serving_certificates(site: Site) -> Condition:
     """Every kubelet serves with a certificate of the cluster, so the API server can use it."""
-    names = " ".join(machine.name for machine in derived.nodes(site))
+    names = ",".join(machine.name for machine in derived.nodes(site))
+    probe = shell.script("operations/kubelets_serve.sh", api=derived.api_url(site), names=names)
     return Condition(
         "every kubelet's serving certificate is signed",
-        f"for n in {names}; do "
-        f"{KUBECTL} get --raw /api/v1/nodes/$n/proxy/healthz --request-timeout=5s >/dev/null 2>&1 "
-        '|| bad="$bad $n"; done; echo "${bad:-all}"; [ -z "${bad:-}" ]',
+        probe,
         f"{KUBECTL} get csr; sudo journalctl -u homelab-serving-csrs -n 20",
         # the service may need longer if the API server does not answer, and then goes on by itself
-        nudge="timeout 30 systemctl start homelab-serving-csrs.service",
+        nudge=f"( {probe}\n) || timeout 30 systemctl start homelab-serving-csrs.service",
     )

@@ -5,6 +5,11 @@
 manifest=/etc/kubernetes/manifests/etcd.yaml
 begin=$(date +%s)
 end=$((begin + seconds)) rewritten=$begin
+# Each question costs the other members two TLS handshakes, and can't succeed before etcd listens.
+for _ in $(seq 25); do
+	! ss -Hltn 'sport = :2380' | grep -q . || break
+	sleep 0.2
+done
 while :; do
 	entry=$($ctl member list | awk -F', ' -v u="https://$address:2380" '$4 == u')
 	case "$entry" in *", started, "*", false") break ;; esac

@@ -30,7 +30,9 @@ class Met(FactBase[bool]):
     """
 
     def command(self, conditions: Sequence[Condition]) -> str:
-        probes = " && ".join(f"( {with_limit(c)} ) >/dev/null 2>&1" for c in conditions)
+        # One that needs a nudge is the likeliest to fail, which spares the other probes.
+        ordered = sorted(conditions, key=lambda condition: condition.nudge == ":")
+        probes = " && ".join(f"( {with_limit(c)} ) >/dev/null 2>&1" for c in ordered)
         return f"if {probes}; then echo met; else echo open; fi"
 
     @staticmethod

@@ -5,6 +5,7 @@ They are most of a plan's time. The steps and their order stay the same.
 
 from __future__ import annotations
 
+import gc
 import inspect
 import sys
 from functools import cache
@@ -15,6 +16,7 @@ from pyinfra.api import arguments, connectors, util
 
 def install() -> None:
     """Replace the functions that pyinfra's modules have imported from the standard library."""
+    gc.set_threshold(20_000)  # modules and steps stay until the end: a collection frees little
     # pyinfra orders steps by line numbers. It does not use the source text that inspect reads.
     vars(util).update(stack=_stack, getframeinfo=_place)
     for names, name in ((vars(arguments), "get_type_hints"), (vars(connectors), "entry_points")):

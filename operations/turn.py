@@ -131,17 +131,20 @@ def other_members(run: Run, machine: Machine) -> list[str]:
 
 def conditions_of(run: Run, machine: Machine) -> list[Condition]:
     """What an interrupted member must meet before the next one is interrupted."""
-    members = [m for m in derived.control_planes(run.site) if run.phase(m) == "ours"]
-    return member_conditions(run.site, machine, len(members))
+    phases = [run.phase(m) for m in derived.control_planes(run.site)]
+    joining = phases.count("ours-unfinished")
+    return member_conditions(run.site, machine, phases.count("ours"), joining)
 
 
-def member_conditions(site: Site, machine: Machine, voters: int) -> list[Condition]:
+def member_conditions(
+    site: Site, machine: Machine, voters: int, joining: int = 0
+) -> list[Condition]:
     """As :func:`conditions_of`, in a cluster whose etcd has this number of members."""
     found = [conditions.runtime_answers(site), conditions.kubelet_healthy()]
     if machine in derived.control_planes(site):
         found += [
             *conditions.static_pods_current(),
-            *conditions.etcd_healthy(voters),
+            *conditions.etcd_healthy(voters, joining),
             *conditions.static_pods(site),
         ]
     return found

@@ -11,6 +11,7 @@ from collections.abc import Generator, Iterable
 from typing import Any
 
 import gevent
+from gevent.util import wrap_errors
 from pyinfra import host, inventory, logger, state
 from pyinfra.api import FunctionCommand, operation
 from pyinfra.api.exceptions import DeployError
@@ -28,10 +29,17 @@ def address_command(vip: str) -> str:
 
 def find_problem(hosts: Iterable[Host], vip: str) -> str:
     """The holders if there are several, or why a machine could not be asked; otherwise ""."""
-    try:
-        holders = [h.name for h in hosts if f" {vip}/" in read_quietly(h, address_command(vip))]
-    except DeployError as error:
-        return f"the holders of {vip} are not known: {error}"
+    # All at once, so that the answers are of the same moment.
+    ask = wrap_errors(Exception, read_quietly)
+    jobs = {h.name: gevent.spawn(ask, h, address_command(vip)) for h in hosts}
+    holders = []
+    for name, answer in [(name, job.get()) for name, job in jobs.items()]:
+        if isinstance(answer, DeployError):
+            return f"the holders of {vip} are not known: {answer}"
+        if isinstance(answer, Exception):
+            raise answer
+        if f" {vip}/" in answer:
+            holders.append(name)
     return _several(holders, vip)
 
 

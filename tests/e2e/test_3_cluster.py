@@ -10,6 +10,7 @@ import pytest
 from deploys.kubeadm.documents.apiserver import AUDIT_LOGS, ENCRYPTION
 from homelab.site import derived
 from homelab_tools.lab.workload import NAMESPACE, PORT
+from operations.conditions import serving_certificates
 from tests.e2e.support import balancers, etcd, workload
 from tests.e2e.support.cluster import Cluster
 from tests.e2e.support.etcd import ETCDCTL
@@ -38,6 +39,19 @@ def test_etcd_has_a_voter_on_every_control_plane(rig: Rig) -> None:
     assert sorted(member.name for member in members) == sorted(rig.control_planes)
     assert not [member.name for member in members if member.learner]
     assert not etcd.problem(rig)
+
+
+def test_the_health_gate_names_a_kubelet_that_the_api_cannot_reach(rig):
+    absent = rig.site.machines[0].replace(name="absent")
+    site = rig.site.replace(machines=(absent, *rig.site.machines))
+    done = rig.lab.run_on(rig.control_planes[0], serving_certificates(site).probe, 30)
+    assert (done.returncode, done.stdout.split()) == (1, ["absent"])
+
+
+def test_every_kubelet_uses_the_certificate_that_it_renews(rig):
+    for name in rig.nodes:
+        line = rig.root(name, "grep client-certificate /etc/kubernetes/kubelet.conf")
+        assert line.split()[1] == "/var/lib/kubelet/pki/kubelet-client-current.pem"
 
 
 def test_one_machine_holds_the_vip(rig: Rig) -> None:

@@ -65,8 +65,8 @@ def finish_control_plane(run: Run, machine: Machine) -> None:
         name="Control planes: gate",
         gate=f"control plane {machine.name}",
         conditions=[
+            conditions.own_api(),  # first: it takes longest, and its probe is the cheapest
             *conditions.etcd_healthy(len(derived.control_planes(run.site))),
-            conditions.own_api(),
             conditions.balanced_api(run.site),
             conditions.node_registered(machine),
         ],

@@ -52,6 +52,9 @@ def test_several_members_agree_on_one_leader_and_need_a_majority(sandbox: Sandbo
     cluster.found(*cluster.machines)
     assert gate_output(cluster.machines[0], *conditions.etcd_healthy(3)) == ""
     first, second, third = cluster.machines
+    assert gate_output(first, *conditions.etcd_healthy(2, joining=2)) == ""
+    assert "1 to 2 members" in gate_output(first, *conditions.etcd_healthy(1, joining=1))
+    assert "4 to 5 members" in gate_output(first, *conditions.etcd_healthy(4, joining=1))
     own = conditions.own_etcd(lab().machines[0].replace(address=first.address))
     assert gate_output(first, own) == ""
     cluster.stop(second)
