@@ -59,6 +59,8 @@ PHASES = (
     backup.read_and_wipe,
     backup.block_missing_volumes,
     kubeadm.start_first_control_plane,
+    kubeadm.join_second_control_plane,
+    kubeadm.join_first_workers,
     kubeadm.join_control_planes,
     kubeadm.join_workers,
     cilium.install,

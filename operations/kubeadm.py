@@ -38,6 +38,10 @@ OWN_KUBECTL = f"{KUBECTL} --server=https://127.0.0.1:{API_PORT} --tls-server-nam
 SHARED_PKI = (
     "ca.crt ca.key sa.key sa.pub front-proxy-ca.crt front-proxy-ca.key etcd/ca.crt etcd/ca.key"
 )
+# If the running kubelet has created this file, the phase points kubelet.conf to it and restarts
+# kubelet; else it does nothing (cmd/kubeadm/app/cmd/phases/init/kubeletfinalize.go).
+_ROTATES = "[ -e /var/lib/kubelet/pki/kubelet-client-current.pem ]"
+_FINALIZE = f"( kubeadm init phase kubelet-finalize all --config {CONFIG} ) 9>&-"
 
 
 def claim_machine(site: str, phase: str) -> str:
@@ -52,6 +56,12 @@ FORGET_LEAVES = (
     "find /etc/kubernetes/pki -type f ! -name 'ca.*' ! -name 'sa.*' ! -name 'front-proxy-ca.*' "
     "-delete 2>/dev/null || :; rm -f /etc/kubernetes/*.conf"
 )
+# kubeadm makes its RSA keys one by one. The kubeconfigs need only the CA, so they take a second
+# core. Their job keeps the lock of the steps if the certificates fail.
+_SIGN = f"""\
+kubeadm init phase kubeconfig all --config {CONFIG} &
+kubeadm init phase certs all --config {CONFIG}
+wait $!"""
 
 
 @operation()
@@ -68,7 +78,8 @@ def create_authority(site: str, restore: str = ":") -> Generator[StringCommand, 
             WIPE,
             claim_machine(site, "joining"),
             restore,
-            f"kubeadm init phase certs all --config {CONFIG}",
+            f"kubeadm init phase certs ca --config {CONFIG}",
+            _SIGN,
         )
     )
 
@@ -85,7 +96,7 @@ def share_script(site: str) -> str:
         "base64 -d | tar -x --no-same-owner -C /etc/kubernetes/pki )",
         "chmod 0644 /etc/kubernetes/pki/*.crt /etc/kubernetes/pki/etcd/*.crt",
         FORGET_LEAVES,
-        f"kubeadm init phase certs all --config {CONFIG}",
+        _SIGN,
     )
 
 
@@ -109,35 +120,39 @@ def kubelet_asks(endpoint: str) -> str:
     return f"sed -i 's#^\\( *server:\\) .*#\\1 https://{endpoint}#' /etc/kubernetes/kubelet.conf"
 
 
-def start_script(first: bool, endpoint: str, before_api: str = "") -> str:
-    """Shell that writes a control plane's kubeconfigs and starts its kubelet.
+def start_script(first: bool, endpoint: str, before_api: str = "", finalize: bool = True) -> str:
+    """Shell that starts a control plane's kubelet.
 
     On the ``first`` one it writes the static pods too. The manifests' folder must exist before
     kubelet starts, or kubelet reads it only every 20 s. ``before_api``: shell that works on etcd
-    before there is an API server.
+    before there is an API server. Without ``finalize``, :func:`record_member` must follow, which
+    restarts kubelet in any case.
     """
     etcd = f"kubeadm init phase etcd local --config {CONFIG}"
     servers = f"kubeadm init phase control-plane all --config {CONFIG}"
+    wait = f"for i in $(seq 100); do {_ROTATES} && break; sleep 0.1; done"
     pods, later = ((etcd,), (before_api, servers)) if before_api else ((etcd, servers), ())
     return step_script(
         "mkdir -p /etc/kubernetes/manifests",
-        f"kubeadm init phase kubeconfig all --config {CONFIG}",
+        # The step before has made them, and the phase would make its keys again only to compare.
+        f"[ -e {SUPER_ADMIN} ] || kubeadm init phase kubeconfig all --config {CONFIG}",
         *(pods if first else (kubelet_asks(endpoint), f"rm -f {SUPER_ADMIN}")),
         f"( kubeadm init phase kubelet-start --config {CONFIG} ) 9>&-",
-        # kubelet-finalize needs this certificate, which the running kubelet creates
-        "for i in $(seq 100); do "
-        "[ -e /var/lib/kubelet/pki/kubelet-client-current.pem ] && break; sleep 0.1; done",
-        f"( kubeadm init phase kubelet-finalize all --config {CONFIG} ) 9>&-",
+        *((wait, _FINALIZE) if finalize else ()),
         *(later if first else ()),
     )
 
 
 @operation()
 def start_node(
-    first: bool, endpoint: str, before_api: str = "", on_failure: Sequence[Condition] = ()
+    first: bool,
+    endpoint: str,
+    before_api: str = "",
+    on_failure: Sequence[Condition] = (),
+    finalize: bool = True,
 ) -> Generator[StringCommand, None, None]:
     """See :func:`start_script`. ``on_failure``: conditions that the post-mortem then checks."""
-    script = start_script(first, endpoint, before_api)
+    script = start_script(first, endpoint, before_api, finalize)
     yield StringCommand(post_mortem.with_post_mortem(script, on_failure))
 
 
@@ -188,7 +203,8 @@ def record_member(site: str, address: str) -> Generator[StringCommand, None, Non
             f"again kubeadm init phase upload-config kubeadm --config {RECORDED}",
             f"again kubeadm init phase mark-control-plane --config {CONFIG}",
             kubelet_asks(f"{address}:{API_PORT}"),
-            "systemctl restart kubelet",
+            f"if {_ROTATES}; then {_FINALIZE}; else systemctl restart kubelet; fi",
+            "systemctl is-active kubelet",  # kubeadm only warns if its restart fails
             keep_copies(),
             claim_machine(site, "member"),
         )

@@ -34,25 +34,55 @@ def start_first_control_plane(run: Run, machine: Machine) -> None:
     stage.note_stage(name="Stage: certificate authorities")
     if machine in join.joining_planes(run):
         first_control_plane.share_authorities(run)
-        first_control_plane.start_nodes(run, machine)
     # The first API server has had the time of these steps to start.
     stage.note_stage(name="Stage: the first control plane answers")
     if run.founding and machine == run.anchor:
-        first_control_plane.record_cluster(run, machine)
+        first_control_plane.wait_for_api(run, machine)
+    # A kubelet that finds no API pauses for up to 7 s, and CoreDNS may then find only one node.
+    stage.note_stage(name="Stage: the first control plane gets nodes")
+    if machine in join.joining_planes(run):
+        first_control_plane.start_nodes(run, machine, finalize=False)
+    stage.note_stage(name="Stage: the first control plane records the cluster")
+    if run.founding and machine == run.anchor:
+        first_control_plane.write_records(run, machine)
     if run.snapshot and machine == run.anchor:
         restore.forget_nodes(run)
 
 
+@phase("Second control plane")
+def join_second_control_plane(run: Run, machine: Machine) -> None:
+    take_turns("control plane", _before_workers(run), join.join_control_plane, run, machine)
+
+
+@phase("Workers")
+def join_first_workers(run: Run, machine: Machine) -> None:
+    if _before_workers(run):
+        _join_workers(run, machine)
+
+
 @phase("Control planes")
 def join_control_planes(run: Run, machine: Machine) -> None:
-    take_turns("control plane", join.joining_planes(run), join.join_control_plane, run, machine)
+    planes = join.joining_planes(run)
+    rest = [plane for plane in planes if plane not in _before_workers(run)]
+    take_turns("control plane", rest, join.join_control_plane, run, machine)
     stage.note_stage(name="Stage: control planes are healthy")
-    if machine in join.joining_planes(run):
+    if machine in planes:
         join.finish_control_plane(run, machine)
 
 
 @phase("Workers")
 def join_workers(run: Run, machine: Machine) -> None:
+    if not _before_workers(run):
+        _join_workers(run, machine)
+
+
+def _before_workers(run: Run) -> list[Machine]:
+    """etcd takes its third member 5 to 7 s after the second; a new cluster's workers use that time.
+    In a cluster with data, a worker that fails must not leave etcd with two members."""
+    return join.joining_planes(run)[:1] if run.founding and not run.snapshot else []
+
+
+def _join_workers(run: Run, machine: Machine) -> None:
     stage.note_stage(name="Stage: workers")
     if join.new_workers(run) and machine == run.anchor and not run.founding:
         join.forget_workers(run)

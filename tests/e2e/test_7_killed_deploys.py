@@ -13,7 +13,7 @@ from homelab_tools.lab.create_containers import wait_for_ssh
 from operations import step
 from operations.wipe import WIPE
 from tests.e2e.support.health import wait_until_healthy
-from tests.e2e.support.kill_points import KILL_POINTS, KillPoint
+from tests.e2e.support.kill_points import KILL_POINTS, KillPoint, starting
 from tests.e2e.support.pyinfra import CLUSTER, Running, changes, deploy, predict, reset
 from tests.e2e.support.rig import Rig
 
@@ -66,3 +66,18 @@ def test_the_next_run_finishes_the_deploy(rig: Rig) -> None:
     wait_until_healthy(rig)
     again = predict(rig, "nothing-left")
     assert not changes(again).planned
+
+
+@pytest.mark.usefixtures("then_clean")
+def test_a_first_deploy_ends_with_two_etcd_members_and_the_next_has_a_change(rig):
+    """Only a first deploy joins workers before the third control plane."""
+    test_the_whole_cluster_can_be_deleted(rig)
+    test_a_deploy_is_killed(rig, KillPoint("first-workers-join", starting("Workers: join")))
+    _, second, third = rig.control_planes
+    assert "etcd.yaml" in rig.root(second, "ls /etc/kubernetes/manifests")
+    assert not rig.root(third, "ls /etc/kubernetes/manifests")
+    rig.root(rig.control_planes[0], "rm /var/lib/homelab/applied/kubelet")
+    run = deploy(rig, "finish-with-a-turn")
+    assert run.returncode == 0, run.output[-5000:]
+    assert "Rolling: cp1, gate" in run.output
+    wait_until_healthy(rig)

@@ -116,6 +116,7 @@ def test_a_restore_begins_with_the_backup(tmp_path: Path) -> None:
         "First control plane: certificates",
         "Restore: forget the workers and tokens of the backup",
         "Control planes: cp2, etcd learner announced",
+        "Control planes: recorded",
         "Workers: join",
         "Backup: the first one",
         "Restore: forget the chosen backup",

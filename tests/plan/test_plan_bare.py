@@ -62,19 +62,20 @@ def test_the_stages_are_in_order(name: str, plan: Ran) -> None:
         "Stage: the first control plane",
         "Stage: certificate authorities",
         "Stage: the first control plane answers",
+        "Stage: the first control plane gets nodes",
+        "Stage: the first control plane records the cluster",
         second,
-        third,
-        "Stage: control planes are healthy",
         "Stage: workers",
         "Stage: workers join",
+        third,
+        "Stage: control planes are healthy",
         "Stage: pod network",
         "Stage: health",
     ]
 
 
 def test_each_step_is_in_its_stage(name: str, plan: Ran) -> None:
-    """cp2 is a voter before cp3 is added; workers join after both control planes are ready; the
-    health checks come last."""
+    """cp2 is a voter before cp3 is added; the health checks come last."""
     first, second, third = (m.name for m in derived.control_planes(plans.site(name)))
     stages: dict[str, list[tuple[str, list[str]]]] = {}
     for entry in plan.plan:
@@ -107,7 +108,10 @@ def test_each_step_is_in_its_stage(name: str, plan: Ran) -> None:
     ]
     assert ("First control plane: certificates", [first]) in stages["the first control plane"]
     assert stages["the first control plane"][-1] == ("First control plane: start", [first])
-    assert [hosts for _, hosts in stages["certificate authorities"]] == [[second, third]] * 2
+    assert [hosts for _, hosts in stages["certificate authorities"]] == [[second, third]]
+    assert stages["the first control plane gets nodes"] == [
+        ("Control planes: kubelets start", [second, third])
+    ]
 
 
 def test_the_admin_kubeconfig_is_not_used_before_it_has_rights(plan: Ran, run: Ran) -> None:
@@ -189,7 +193,7 @@ def test_every_machine_takes_part_in_every_stage(run: Ran) -> None:
     step on one machine before the others have finished."""
     everybody = {machine.name for machine in plans.site("lab").machines}
     stages = [(step, set(hosts)) for step, hosts in run.steps if step.startswith("Stage: ")]
-    assert len(stages) == 11
+    assert len(stages) == 13
     assert [step for step, hosts in stages if hosts != everybody] == []
 
 

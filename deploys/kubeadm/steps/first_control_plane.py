@@ -67,7 +67,7 @@ def share_authorities(run: Run) -> None:
     )
 
 
-def start_nodes(run: Run, machine: Machine) -> None:
+def start_nodes(run: Run, machine: Machine, finalize: bool = True) -> None:
     """Start the kubelet of a new control plane; on the first one the static pods too."""
     first = run.founding and machine == run.anchor
     kubeadm.start_node(
@@ -76,19 +76,30 @@ def start_nodes(run: Run, machine: Machine) -> None:
         endpoint=derived.endpoint(run.site),
         before_api=restore.distrust_script() if run.authorities else "",
         on_failure=conditions.machine_sound(run.site, machine),
+        finalize=finalize,
     )
 
 
-def record_cluster(run: Run, machine: Machine) -> None:
-    """Wait for the first API server, then record the new cluster and install the addons."""
-    seconds, on_failure = run.site.timings.gate_s, conditions.machine_sound(run.site, machine)
+def wait_for_api(run: Run, machine: Machine) -> None:
+    """Wait until the first API server answers, also on the VIP."""
     gate.pass_gate(
         name="First control plane: gate",
         gate="first control plane",
         conditions=[conditions.own_api(), conditions.balanced_api(run.site)],
-        seconds=seconds,
-        on_failure=on_failure,
+        seconds=run.site.timings.gate_s,
+        on_failure=conditions.machine_sound(run.site, machine),
     )
+
+
+def record_cluster(run: Run, machine: Machine) -> None:
+    """:func:`wait_for_api` and :func:`write_records`, for a deploy with no steps between them."""
+    wait_for_api(run, machine)
+    write_records(run, machine)
+
+
+def write_records(run: Run, machine: Machine) -> None:
+    """Record the new cluster and install the addons."""
+    seconds, on_failure = run.site.timings.gate_s, conditions.machine_sound(run.site, machine)
     kubeadm.record_configuration(name="First control plane: the cluster's configuration")
     if run.authorities:  # while this API server is the only one
         restore_operation.renew_secrets(

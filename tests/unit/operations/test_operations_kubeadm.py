@@ -16,6 +16,7 @@ from operations.kubeadm import (
     claim_machine,
     kubelet_asks,
     record_cluster,
+    record_member,
     renew_serving_script,
     share_script,
     start_script,
@@ -154,7 +155,31 @@ def test_a_kubelets_certificate_of_an_earlier_ca_is_deleted(machine: Machine) ->
     machine.does(share_script("lab"), stdin=pki)
     assert machine.read("/etc/kubernetes/pki/ca.crt") == "new\n"
     assert not machine.path("/var/lib/kubelet/pki/kubelet-client-2026.pem").exists()
-    assert machine.read("/run/asked") == f"init phase certs all --config {CONFIG}\n"
+    assert sorted(machine.read("/run/asked").splitlines()) == [
+        f"init phase {phase} all --config {CONFIG}" for phase in ("certs", "kubeconfig")
+    ]
+
+
+@pytest.mark.parametrize("phase", ["certs", "kubeconfig"])
+def test_signing_fails_if_either_half_does(machine, phase):
+    machine.program("kubeadm", f"#!/bin/sh\n[ $3 != {phase} ] || exit 7")
+    for file in SHARED_PKI.split():
+        machine.write(f"/root/new/{file}")
+    pki = machine.does(f"tar -c -C /root/new {SHARED_PKI} | base64")
+    assert machine.sh(share_script("lab"), stdin=pki).code == 7
+
+
+@pytest.mark.parametrize("runs", [True, False])
+def test_a_joining_kubelet_is_finalized_once_before_it_is_a_member(with_fake_kubeadm, runs):
+    machine = with_fake_kubeadm
+    machine.program("systemctl", f"#!/bin/sh\nexit {int(not runs)}")
+    for file in ("/etc/kubernetes/manifests/etcd.yaml", "/var/lib/kubelet/config.yaml"):
+        machine.write(file)
+    machine.does(start_script(False, "api.home:8443", finalize=False))
+    (command,) = record_member._inner("lab", "10.0.0.11")
+    machine.sh(command.get_raw_value())
+    assert machine.read("/run/asked").count("kubelet-finalize") == 1
+    assert machine.path(CLAIM).exists() == runs
 
 
 @pytest.fixture
