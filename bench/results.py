@@ -67,6 +67,8 @@ def page(results: Results) -> str:
 def _compared(results: Results) -> str:
     runs = {name: results.runs.get(name, []) for name in RUNS}
     medians = {name: median(found) for name, found in runs.items()}
+    processors = {results.measured.get(name, {}).get("cpu") for name in ("noop", "deploy")}
+    again = f"{share(medians['no-op'], medians['deploy'])} of the first deploy"
     rows = [
         (
             "machines and cluster from nothing (`./nox -s lab`)",
@@ -84,7 +86,7 @@ def _compared(results: Results) -> str:
         (
             "deploy again, nothing to do",
             spread(runs["no-op"]),
-            f"{share(medians['no-op'], medians['deploy'])} of the first deploy",
+            again if len(processors) == 1 else "not measured beside this first deploy",
             "0.15",
         ),
         ("drift, nothing found", spread(runs["drift"]), "", ""),
@@ -161,7 +163,8 @@ def _commands(results: Results) -> str:
 def _where(results: Results) -> str:
     lines = [
         f"- {command}: {where['when']}, {where['cores']} cores, {where['memory_gib']} GiB, "
-        f"Linux {where['kernel']}, cgroup {where.get('cgroup', '?')}, Python {where['python']}"
+        f"Linux {where['kernel']}, cgroup {where.get('cgroup', '?')}, Python {where['python']}, "
+        f"{where.get('cpu', 'processor not recorded')}"
         for command, where in results.measured.items()
     ]
     for name, runs in results.runs.items():

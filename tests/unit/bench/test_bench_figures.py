@@ -57,6 +57,15 @@ def test_without_a_file_there_are_no_results(tmp_path: Path) -> None:
     assert Results.read(tmp_path / "bench.json") == Results()
 
 
+def test_runs_on_two_processors_are_not_compared():
+    results = Results({"no-op": runs(10), "deploy": runs(100)})
+    results.stamp("noop")
+    results.stamp("deploy")
+    assert "0.10 of the first deploy" in page(results)
+    results.measured["noop"]["cpu"] = "a faster one"
+    assert "of the first deploy" not in page(results)
+
+
 def test_the_page_compares_and_says_what_is_missing() -> None:
     results = Results({"bare": runs(80), "deploy": runs(100)})
     shown = page(results)
