@@ -13,7 +13,7 @@ NAMESPACE = "homelab-health"
 OUTSIDE = "deb.debian.org"  # pods must resolve it if the machine itself can, as for apt
 
 
-def traffic_manifests(site: Site) -> str:
+def traffic_manifests(site: Site, in_turns: bool = False) -> str:
     """Namespace, DaemonSet on every node (whatever its taints), Service."""
     labels = {"app": "health"}
     container = {
@@ -23,6 +23,8 @@ def traffic_manifests(site: Site) -> str:
         "command": ["sh", "-c", "echo ok > /tmp/index.html && exec httpd -f -p 8080 -h /tmp"],
         "readinessProbe": {"tcpSocket": {"port": 8080}, "periodSeconds": 1},
     }
+    # https://kubernetes.io/docs/concepts/scheduling-eviction/pod-scheduling-readiness/
+    held = {"schedulingGates": [{"name": "homelab/turn"}]} if in_turns else {}
     daemon_set = {
         "apiVersion": "apps/v1",
         "kind": "DaemonSet",
@@ -36,6 +38,7 @@ def traffic_manifests(site: Site) -> str:
                     "terminationGracePeriodSeconds": 0,
                     "automountServiceAccountToken": False,
                     "containers": [container],
+                    **held,
                 },
             },
         },
@@ -56,16 +59,17 @@ def _names_to_resolve(site: Site) -> str:
     return f"kubernetes.default.svc.{kubernetes.dns_domain}." if kubernetes.coredns else ""
 
 
-def traffic_script(site: Site) -> tuple[str, str]:
-    """The script and its standard input."""
+def traffic_script(site: Site, in_turns: bool = False) -> tuple[str, str]:
+    """The script and its standard input. ``in_turns``: one pod at a time starts, asks and ends."""
     script = shell.script(
         "deploys/health/programs/traffic.sh",
         kubectl=OWN_KUBECTL,
         namespace=NAMESPACE,
         seconds=site.timings.gate_s,
         names=_names_to_resolve(site),
+        in_turns="yes" if in_turns else "",
         outside=OUTSIDE,
         unresolved=UNRESOLVED,
         inside=shell.script("deploys/health/programs/traffic_inside.sh"),
     )
-    return script, traffic_manifests(site)
+    return script, traffic_manifests(site, in_turns)

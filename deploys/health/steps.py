@@ -6,6 +6,8 @@ the test creates a Service with an endpoint on every node, and uses it from ever
 
 from __future__ import annotations
 
+from pyinfra import config
+
 from deploys.balancer import operations as vip
 from deploys.health.documents import traffic_script
 from deploys.health.operations import dns, health, nodes
@@ -68,7 +70,8 @@ def verify_cluster(run: Run) -> None:
     )
     health.prove_traffic(
         name="Health: pods of every node reach each other and a new Service",
-        script=traffic_script(run.site),
+        # --parallel 1 is for machines that share a processor, where many new pods starve etcd.
+        script=traffic_script(run.site, config.PARALLEL == 1 and len(run.members) > 1),
         declaration=declaration(run),
         repeat=bool(run.unfinished(derived.nodes(run.site))),
     )

@@ -1,4 +1,4 @@
-"""The traffic test: which names the pods must resolve."""
+"""The traffic test: which names the pods must resolve, and when it passes."""
 
 from __future__ import annotations
 
@@ -40,3 +40,33 @@ def test_a_name_that_the_machine_cannot_resolve_is_reported(
     monkeypatch.setattr(health, "logger", SimpleNamespace(warning=said.append))
     health._warn_of_unresolved_name()
     assert [f"can't resolve {OUTSIDE}" in line for line in said] == ([] if resolves else [True])
+
+
+def test_it_does_not_pass_if_the_pods_cannot_be_listed(sandbox):
+    machine = sandbox.machine("cp1")
+    machine.program("kubectl", KUBECTL.replace("echo pod/health-1", "exit 7"))
+    assert machine.sh(*traffic_script(lab())).code == 7
+
+
+@pytest.mark.parametrize("in_turns", [True, False])
+def test_it_fails_if_a_pod_reaches_nothing(sandbox, in_turns):
+    machine = sandbox.machine("cp1")
+    machine.program("kubectl", KUBECTL.replace('echo "$*" >>/run/in-pod', "exit 7"))
+    assert machine.sh(*traffic_script(lab(), in_turns)).code == 7
+
+
+def test_in_turns_a_pod_that_is_made_late_starts_too(sandbox):
+    machine = sandbox.machine("cp1")
+    machine.program(
+        "kubectl",
+        """#!/bin/sh
+        shift 5
+        case "$*" in
+            patch*|wait*) echo $1 $3 >>/run/asked ;;
+            *schedulingGates*) [ -e /run/asked ] && echo c || echo a b ;;
+            rollout*) grep -q 'wait c' /run/asked ;;
+        esac""",
+    )
+    machine.does(*traffic_script(lab(), in_turns=True))
+    wanted = [f"{verb} {pod}" for pod in "abc" for verb in ("patch", "wait")]
+    assert machine.read("/run/asked").splitlines() == wanted
