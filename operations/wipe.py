@@ -20,10 +20,10 @@ WIPE += WIPE_CALICO
 BEGIN = f'[ ! -e {CLAIM} ] || sed -i \'s/"member"/"joining"/\' {CLAIM}'
 
 # Files that a machine keeps when it joins again, and that a reset deletes too: its configuration,
-# the encryption key of the cluster's Secrets, the audit log, and the record of a restore.
+# the encryption key of the cluster's Secrets, the audit log, and what a restore has left.
 REMAINS = (
     f"rm -rf {RESTORING} /etc/kubernetes/homelab /etc/kubernetes/encryption /etc/kubernetes/audit "
-    "/etc/kubernetes/tmp /var/log/kubernetes/audit"
+    "/etc/kubernetes/tmp /var/log/kubernetes/audit /var/lib/etcd/unsaved-*"
 )
 
 

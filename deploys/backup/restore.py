@@ -112,6 +112,12 @@ def _save_present(planes: list[str], command: str) -> bool:
                 return True
         except Failure as failure:
             faults[plane] = failure
+    for plane in () if faults else planes:  # silent is not empty: a certificate may have expired
+        try:
+            if folder := ask(plane, step_script(f"{RESTORE} keep"))["kept"]:
+                logger.warning(f"{plane}: etcd's files stay in {folder} until you delete it")
+        except Failure as failure:
+            faults[plane] = failure
     if faults:
         logger.error("\n".join(map(str, faults.values())))
         logger.error(

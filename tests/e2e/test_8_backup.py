@@ -173,6 +173,26 @@ def test_an_interrupted_restore_is_finished_by_the_command_that_the_deploy_print
 
 
 @pytest.mark.long
+def test_the_data_of_a_silent_etcd_outlives_a_restore(rig):
+    first = rig.control_planes[0]
+    rig.root(first, f"{KUBECTL} create configmap in-no-backup")
+    for name in rig.control_planes:
+        rig.root(name, "rm /etc/kubernetes/manifests/etcd.yaml")
+    words = ("--data", "snapshot=latest", "--data", f"cluster={rig.site.name}")
+    done = Running(rig, "restore-silent", RESTORE, "-y", *words).wait()
+    assert done.returncode == 0, done.output[-3000:]
+    wait_until_healthy(rig)
+    assert "in-no-backup" not in rig.root(first, f"{KUBECTL} get configmaps")
+    assert until_clean(rig, SETTLED_S).ids == set()
+    for name in rig.control_planes:
+        (kept,) = rig.root(name, "ls -d /var/lib/etcd/unsaved-*").split()
+        assert kept in done.output
+        rig.root(name, f"set -e; cd {kept}; cmp encryption.yaml {apiserver.ENCRYPTION}; "
+                       "etcdutl snapshot restore member/snap/db --skip-hash-check --data-dir=try; "
+                       f"grep -q in-no-backup try/member/snap/db; rm -r {kept}")  # fmt: skip
+
+
+@pytest.mark.long
 def test_blank_machines_become_the_cluster_again(rig: Rig) -> None:
     """All but the worker that keeps the backup are new."""
     first = rig.control_planes[0]

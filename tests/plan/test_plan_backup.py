@@ -187,8 +187,9 @@ def test_a_restore_shows_and_compares_the_backup_not_the_running_cluster(tmp_pat
         assert text in ran.err
 
 
-def test_a_cluster_that_cannot_be_saved_is_not_wiped(tmp_path):
-    found = living((SAVE, {"success": False}))
+@pytest.mark.parametrize("saved", [{"success": False}, '{"pinned": null}'], ids=["fails", "silent"])
+def test_a_cluster_that_cannot_be_saved_is_not_wiped(tmp_path, saved):
+    found = living((SAVE, saved), ("restore keep", {"success": False}))
     ran = restore(tmp_path, found, "snapshot=latest", "cluster=lab", how=("-y",))
     assert ran.code == 1
     assert ran.steps[-1] == ("Restore: a pinned backup of the present cluster", {"cp1": "Error"})

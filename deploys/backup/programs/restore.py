@@ -35,6 +35,8 @@ def main(settings: Settings, argv: list[str]) -> int:
             read(settings, wanted, json.loads(declared))
         case ["save", why] | ["save", why, "--without-quorum"]:
             print(json.dumps({"pinned": save(settings, why, quorum=len(argv) == 2)}))
+        case ["keep"]:
+            print(json.dumps({"kept": keep_files(settings)}))
         case ["place", machine, address, authorities]:
             place(settings, machine, address, new=authorities == "new")
         case ["distrust"]:
@@ -85,6 +87,29 @@ def save(settings: Settings, why: str, quorum: bool) -> str | None:
         return backup.pin(settings, restic, why, quorum)
     except backup.NothingToSave:
         return None
+
+
+def keep_files(settings: Settings) -> str | None:
+    """Keep the data of an etcd that does not answer, and its keys, where a wipe leaves them.
+
+    Returns the folder; None without data. Hard links need no space, and the disk may be full.
+    """
+    database = settings.etcd / "member/snap/db"
+    if not database.exists():
+        return None
+    folder = settings.etcd / f"unsaved-{database.stat().st_ino}"  # the same in a repeated run
+    if not folder.exists():
+        with plane.explained(f"etcd's files can't be kept in {folder}"):
+            new = folder.with_suffix(".new")
+            shutil.rmtree(new, ignore_errors=True)
+            shutil.copytree(settings.etcd / "member", new / "member", copy_function=os.link)
+            if settings.pki.exists():
+                shutil.copytree(settings.pki, new / "pki")
+            if settings.encryption and settings.encryption.exists():
+                shutil.copy(settings.encryption, new / archive.KEY)
+            plane.run("sync", "--file-system", new)
+            new.rename(folder)
+    return str(folder)
 
 
 def place(settings: Settings, machine: str, address: str, new: bool) -> None:
