@@ -6,12 +6,14 @@ from __future__ import annotations
 import os
 import signal
 import subprocess
+import time
 from collections.abc import Generator, Sequence
 from pathlib import Path
 from tempfile import TemporaryFile
 from typing import Any
 
 from pyinfra import host, logger
+from pyinfra import state as run_state
 from pyinfra.api import FunctionCommand, operation
 
 from operations.condition import Condition
@@ -55,10 +57,21 @@ def pass_check(
     If the machine does not meet the conditions ``works``, an earlier run has failed on it. The
     check might fail for that reason alone, and would prevent the repair.
     """
-    if not host.get_fact(Met, conditions=works):
+    if not _works(works):
         host.noop(f"{machine} does not work now")
         return
     yield FunctionCommand(_pass_check, [program, machine, seconds], {})
+
+
+def _works(conditions: Sequence[Condition]) -> bool:
+    """An election or a slow answer must not switch the check off, so a run asks again."""
+    for pause in (0, 5, 10, 15) if run_state.is_executing else (0,):
+        time.sleep(pause)
+        if host.get_fact(Met, conditions=conditions):
+            return True
+    if run_state.is_executing:
+        logger.warning(f"{host.name} does not work: it is repaired without your health check")
+    return False
 
 
 # pyinfra passes "state" and "host" by name, and then the result False means failure.

@@ -17,6 +17,8 @@ def check_before_turns(run: Run, machine: Machine) -> None:
     turns = rolling.to_roll(run)
     if run.outdated or turns or migration.with_bridge(run) or migration.with_kube_proxy(run):
         steps.verify_vip(run, "Other members")
+    if machine == run.anchor:
+        steps.require_traffic_test(run)
 
 
 @phase("Health")

@@ -70,11 +70,22 @@ def verify_cluster(run: Run) -> None:
     )
     health.prove_traffic(
         name="Health: pods of every node reach each other and a new Service",
-        # --parallel 1 is for machines that share a processor, where many new pods starve etcd.
-        script=traffic_script(run.site, config.PARALLEL == 1 and len(run.members) > 1),
+        script=traffic_test(run),
         declaration=declaration(run),
         repeat=bool(run.unfinished(derived.nodes(run.site))),
     )
+
+
+def traffic_test(run: Run) -> tuple[str, str]:
+    """--parallel 1 is for machines that share a processor, where many new pods starve etcd."""
+    return traffic_script(run.site, config.PARALLEL == 1 and len(run.members) > 1)
+
+
+def require_traffic_test(run: Run) -> None:
+    """A machine that joins again leaves the declaration as it was, and the run may end before
+    its test. Called on the anchor only."""
+    if not run.founding and run.unfinished(derived.nodes(run.site)):
+        health.forget_proof(name="Health: the traffic test is due")
 
 
 def save_kubeconfig(run: Run) -> None:

@@ -77,6 +77,7 @@ def test_a_new_worker_and_a_reinstalled_control_plane_join(tmp_path: Path) -> No
     touched = {machine for hosts in changes.values() for machine in hosts}
     assert touched == {"cp1", "cp3", "w2"}
     assert {step for step, hosts in changes.items() if "cp1" in hosts} == {
+        "Health: the traffic test is due",
         "Workers: nodes of those that join again are deleted",
         "Workers: a token for this run",
         "Health: pods of every node reach each other and a new Service",

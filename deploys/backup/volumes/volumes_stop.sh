@@ -2,12 +2,15 @@
 # Deletes the pods in $namespaces. A quota lets no new pods start, whoever wants them: a controller, or
 # Argo CD.
 : "${kubectl?}" "${namespaces?}"
-for namespace in $namespaces; do
-	again $kubectl apply -f - <<-END >/dev/null
+set_quota() { # a function, so that each try gets the input
+	$kubectl apply -f - <<-END >/dev/null
 		{"apiVersion": "v1", "kind": "ResourceQuota",
 		 "metadata": {"name": "homelab-restore", "namespace": "$namespace"},
 		 "spec": {"hard": {"pods": "0"}}}
 	END
+}
+for namespace in $namespaces; do
+	again set_quota
 	# it has no effect before the controller manager has seen it
 	$kubectl -n "$namespace" wait resourcequota/homelab-restore --timeout=60s \
 		--for=jsonpath='{.status.hard.pods}'=0 >/dev/null

@@ -11,7 +11,6 @@ from deploys.cilium.documents import migration
 from deploys.cilium.operations import pod_network as operations
 from deploys.cilium.steps import pod_network
 from deploys.health import steps as health
-from deploys.health.documents import traffic_script
 from deploys.health.operations.health import prove_traffic
 from deploys.preflight.pod_network import old_network
 from homelab.site import derived
@@ -126,7 +125,7 @@ def test_traffic(run: Run, when: str) -> None:
     with the new one. Called on the anchor only."""
     prove_traffic(
         name=f"Pod network: all pods reach each other, {when}",
-        script=traffic_script(run.site),
+        script=health.traffic_test(run),
         declaration=when,  # not that of the last gate, which tests again
         repeat=True,
     )

@@ -73,9 +73,15 @@ def prove_traffic(
         host.noop("the traffic test has passed for this declaration")
         return
     command, manifests = script
-    yield StringCommand(command, _stdin=manifests)
+    yield StringCommand(f"rm -f {PROVEN}\n{command}", _stdin=manifests)
     yield FunctionCommand(_warn_of_unresolved_name, [], {})
     yield StringCommand(f"echo {declaration} > {PROVEN}.new && mv -f {PROVEN}.new {PROVEN}")
+
+
+@operation()
+def forget_proof() -> Generator[StringCommand, None, None]:
+    """Let each run repeat the traffic test until it has passed."""
+    yield StringCommand(f"rm -f {PROVEN}")
 
 
 def _warn_of_unresolved_name() -> None:

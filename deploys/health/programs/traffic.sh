@@ -18,10 +18,13 @@ while [ -n "$in_turns" ]; do
 	held=$($k get pods -o jsonpath='{.items[?(@.spec.schedulingGates)].metadata.name}')
 	for pod in $held; do
 		$k patch pod "$pod" --type=merge -p '{"spec":{"schedulingGates":null}}' >/dev/null
-		$k wait pod "$pod" --for=condition=Ready --timeout="${seconds}s" >/dev/null || not_started
+		# A pod that is slow or was replaced does not keep the others waiting.
+		if $k wait pod "$pod" --for=condition=Ready --timeout=20s >/dev/null 2>&1; then
+			end=$(($(date +%s) + seconds))
+		fi
 	done
 	! $k rollout status daemonset/health --timeout=3s >/dev/null 2>&1 || break
-	[ -n "$held" ] || [ "$(date +%s)" -lt "$end" ] || not_started
+	[ "$(date +%s)" -lt "$end" ] || not_started
 done
 $k rollout status daemonset/health --timeout="${seconds}s" >/dev/null || not_started
 targets=$($k get pods -o jsonpath='{range .items[*]}{.status.podIP}:8080 {end}')
@@ -36,6 +39,7 @@ if [ -n "$names" ]; then
 fi
 jobs=
 pods=$($k get pods -o name)
+[ -n "$pods" ] || not_started
 for pod in $pods; do
 	$k exec "$pod" -- sh -c "$inside" "$pod" "$targets" "$names" &
 	if [ -n "$in_turns" ]; then wait $!; else jobs="$jobs $!"; fi

@@ -21,7 +21,7 @@ from operations.gate import wait_script
 from operations.guard import serve_again
 from operations.kubeadm import NODE_KUBECTL, RECORDED
 from operations.post_mortem import post_mortem_script
-from operations.step import or_else, step_script
+from operations.step import AGAIN, or_else, step_script
 
 PODS = [name for name in kept.NAMES if name != "etcd"]
 WRITTEN = [*(f"{kept.FOLDER}/{name}.yaml" for name in PODS), *kept.KUBELET]
@@ -52,7 +52,7 @@ def put_back_script(
     ``works``: what a healthy machine of any version meets. ``is_old``: what only the old one meets.
     """
     old, new = versions
-    return shell.script(
+    return AGAIN + shell.script(
         "deploys/upgrade/programs/put_back.sh",
         way_back=WAY_BACK,
         old=old,

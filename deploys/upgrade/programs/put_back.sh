@@ -31,10 +31,16 @@ put_back
 code=$? # not "if put_back", which would end the effect of set -e
 if [ $code = 0 ] && sh -c "$wait"; then
 	# the first control plane's upgrade has written the new version into the cluster's records
-	[ ! -e "$way_back/records" ] || kubeadm init phase upload-config all --config "$recorded" >/dev/null
-	sh -c "$finish"
-	rm -rf "$way_back"
+	[ ! -e "$way_back/records" ] ||
+		again kubeadm init phase upload-config all --config "$recorded" >/dev/null || code=1
+	sh -c "$finish" || code=1
 	echo "the upgrade of $(hostname) to $new failed, see above. It runs $old again."
+	if [ $code = 0 ]; then
+		rm -rf "$way_back"
+	else
+		echo "But the API did not answer: the node may be cordoned, and the cluster's records may name $new.
+To try that again, run there: sudo sh $way_back/put-back; sudo cat $logs/report"
+	fi
 else
 	echo "the upgrade of $(hostname) to $new failed, and $old does not run again either, see above."
 fi

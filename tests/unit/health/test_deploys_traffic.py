@@ -52,18 +52,22 @@ def test_it_does_not_pass_if_the_pods_cannot_be_listed(sandbox):
 def test_it_fails_if_a_pod_reaches_nothing(sandbox, in_turns):
     machine = sandbox.machine("cp1")
     machine.program("kubectl", KUBECTL.replace('echo "$*" >>/run/in-pod', "exit 7"))
-    assert machine.sh(*traffic_script(lab(), in_turns)).code == 7
+    machine.write(health.PROVEN)
+    command, *_ = health.prove_traffic._inner(traffic_script(lab(), in_turns), "x", repeat=True)
+    assert machine.sh(command.get_raw_value()).code == 7
+    assert not machine.path(health.PROVEN).exists()  # or the next run would skip it
 
 
-def test_in_turns_a_pod_that_is_made_late_starts_too(sandbox):
+def test_in_turns_the_replacement_of_a_failed_pod_starts_too(sandbox):
     machine = sandbox.machine("cp1")
     machine.program(
         "kubectl",
         """#!/bin/sh
         shift 5
         case "$*" in
-            patch*|wait*) echo $1 $3 >>/run/asked ;;
+            patch*|wait*) echo $1 $3 >>/run/asked; [ "$1 $3" != "wait b" ] ;;
             *schedulingGates*) [ -e /run/asked ] && echo c || echo a b ;;
+            *"-o name") echo pod/a ;;
             rollout*) grep -q 'wait c' /run/asked ;;
         esac""",
     )

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import time
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
+from operations import health_check
 from operations.health_check import run_check
 
 
@@ -33,3 +35,14 @@ def test_the_reason_of_a_failure(
     assert found.startswith(said.format(tmp_path / "check.sh"))
     assert bool(found) == bool(said)
     assert "exit 3" not in text or found.endswith("\n30\nno x99-2")
+
+
+@pytest.mark.parametrize("recovers", [True, False])
+def test_only_a_machine_that_stays_broken_is_spared_the_check(monkeypatch, recovers):
+    host, logger = Mock(), Mock()
+    host.get_fact.side_effect = [False, False, False, recovers]
+    replaced = {"host": host, "logger": logger, "time": Mock(), "run_state": Mock()}
+    for name, value in replaced.items():
+        monkeypatch.setattr(health_check, name, value)
+    assert len(list(health_check.pass_check._inner("./check", "cp1", [], 5))) == recovers
+    assert logger.warning.called != recovers

@@ -7,6 +7,7 @@ import json
 import pytest
 import yaml
 
+from deploys.health.operations.health import PROVEN
 from facts.preflight.survey import CLAIM, SCRIPT, parse
 from homelab.documents import kept
 from operations.kubeadm import (
@@ -54,6 +55,7 @@ MEMBER = {
     "/var/lib/kubelet/kubeadm-flags.env",
     "/var/lib/kubelet/cpu_manager_state",
     "/var/lib/homelab/etcd-initial",
+    PROVEN,
     CLAIM,
 }
 SETTINGS = {
@@ -79,6 +81,7 @@ REMAINS = {
     "/etc/kubernetes/audit/policy.yaml",
     "/etc/kubernetes/tmp/kubeadm-kubelet-config/config.yaml",
     "/var/log/kubernetes/audit/audit.log",
+    "/var/lib/etcd/unsaved-7/member/snap/db",
 }
 SETTINGS |= REMAINS
 EVERYTHING = AUTHORITIES | LEAVES | MEMBER | SETTINGS

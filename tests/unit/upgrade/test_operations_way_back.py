@@ -169,3 +169,16 @@ def test_the_node_uncordons_itself(plane: Machine) -> None:
     plane.sh(way_back.or_put_back("exit 1"))
     applied = json.loads(plane.read("/run/applied"))
     assert (applied["metadata"], applied["spec"]) == ({"name": "cp1"}, {})
+
+
+@pytest.mark.parametrize("silent", ["kubeadm", "kubectl"])
+def test_the_way_back_stays_until_the_api_has_taken_it(plane, silent):
+    keep(plane)
+    plane.does(f"touch {WAY_BACK}/records")
+    plane.program("sleep", "#!/bin/sh\n")
+    plane.program(silent, "#!/bin/sh\n[ -e /run/repaired ]\n")
+    said = plane.sh(way_back.or_put_back("exit 1")).err
+    advice = said.split("run there: ")[1].splitlines()[0].replace("sudo ", "")
+    plane.write("/run/repaired")
+    assert f"It runs {OLD} again.\nLogs" in plane.does(advice)
+    plane.does(f"[ ! -e {WAY_BACK} ]")
