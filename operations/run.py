@@ -13,6 +13,7 @@ from typing import TypeVar
 
 import gevent
 from gevent.lock import RLock
+from gevent.pool import Pool
 from paramiko import SSHException
 from pyinfra import logger
 from pyinfra.api.exceptions import DeployError, PyinfraError
@@ -131,7 +132,7 @@ def once(decide: Callable[[Run], None]) -> Callable[[Run], None]:
 
 
 def ask_all(hosts: list[Host], ask: Callable[[Host], T]) -> dict[str, T]:
-    """The result of ``ask`` for each host; all hosts run at the same time.
+    """The result of ``ask`` for each host; all at the same time, except with ``--parallel 1``.
 
     Raises DeployError with the faults of all hosts that failed.
     """
@@ -157,7 +158,8 @@ def ask_all(hosts: list[Host], ask: Callable[[Host], T]) -> dict[str, T]:
                 else:
                     faults.append(f"{target.name}: {type(error).__name__} {error}".strip())
 
-    gevent.joinall([gevent.spawn(ask_one, target) for target in hosts])
+    pool = Pool(1 if current.config.PARALLEL == 1 else None)
+    gevent.joinall([pool.spawn(ask_one, target) for target in hosts])
     refuse(sorted(faults))
     return answers
 

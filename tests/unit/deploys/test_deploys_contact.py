@@ -160,3 +160,18 @@ def test_of_two_runs_one_gets_all_locks_and_the_other_none(rack: Rack) -> None:
     assert "-since-20" in refused.err
     assert "b: another deploy" not in refused.err
     assert has(rack.b, "/run/second")
+
+
+@pytest.mark.parametrize(("parallel", "order"), [(1, "aabb"), (2, "abab")])
+def test_machines_are_asked_in_turns_only_on_demand(parallel, order):
+    inventory = Inventory((["a", "b"], {}))
+    state, seen = State(inventory, Config(PARALLEL=parallel)), []
+
+    def ask(there):
+        seen.append(there.name)
+        gevent.sleep(0.01)
+        seen.append(there.name)
+
+    with ctx_state.use(state):
+        run.ask_all([inventory.get_host(name) for name in "ab"], ask)
+    assert "".join(seen) == order
