@@ -101,18 +101,21 @@ def _command(run: Run) -> str:
 def _save_present(planes: list[str], command: str) -> bool:
     """A member with a quorum comes first, because the others may have old data."""
     faults: dict[str, Failure] = {}
+    unsaved = planes
     for option, plane in product(("", "--without-quorum"), planes):
         if option and faults:
             break
         try:
             if pinned := _save(plane, catalogue.BEFORE_RESTORE, option):
                 logger.info(f"to undo this restore: {command}{pinned}")
-                if option:
-                    logger.warning(f"{plane} has no quorum: that backup may lack the last changes")
-                return True
+                if not option:
+                    return True
+                logger.warning(f"{plane} has no quorum: that backup may lack the last changes")
+                unsaved = [other for other in planes if other != plane]
+                break
         except Failure as failure:
             faults[plane] = failure
-    for plane in () if faults else planes:  # silent is not empty: a certificate may have expired
+    for plane in () if faults else unsaved:  # silent is not empty: a certificate may have expired
         try:
             if folder := ask(plane, step_script(f"{RESTORE} keep"))["kept"]:
                 logger.warning(f"{plane}: etcd's files stay in {folder} until you delete it")
@@ -124,8 +127,8 @@ def _save_present(planes: list[str], command: str) -> bool:
             "the present cluster can't be saved, so nothing was wiped. Repair that and run the "
             "same command again; or give this cluster up, with --data save=no"
         )
-    else:
-        logger.warning("no etcd answers with any data, so the present cluster is not saved")
+    elif unsaved == planes:
+        logger.warning("no etcd answers with any data, so the present cluster gets no backup")
     return not faults
 
 

@@ -178,6 +178,7 @@ def test_the_data_of_a_silent_etcd_outlives_a_restore(rig):
     rig.root(first, f"{KUBECTL} create configmap in-no-backup")
     for name in rig.control_planes:
         rig.root(name, "rm /etc/kubernetes/manifests/etcd.yaml")
+        rig.root(name, "while ss -Hltn 'sport = :2379' | grep -q .; do sleep 1; done")
     words = ("--data", "snapshot=latest", "--data", f"cluster={rig.site.name}")
     done = Running(rig, "restore-silent", RESTORE, "-y", *words).wait()
     assert done.returncode == 0, done.output[-3000:]

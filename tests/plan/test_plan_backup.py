@@ -187,6 +187,13 @@ def test_a_restore_shows_and_compares_the_backup_not_the_running_cluster(tmp_pat
         assert text in ran.err
 
 
+def test_without_a_quorum_the_other_members_keep_their_files(tmp_path):
+    found = living((SAVE, '{"pinned": null}'), ("restore keep", '{"kept": "/kept"}'))
+    found["cp2"].insert(0, (f"{SAVE} --without-quorum", '{"pinned": "0123abcd"}'))
+    ran = restore(tmp_path, found, "snapshot=latest", "cluster=lab", how=("-y",))
+    assert [n for n in found if f"{n}: etcd's files stay in /kept" in ran.err] == ["cp1", "cp3"]
+
+
 @pytest.mark.parametrize("saved", [{"success": False}, '{"pinned": null}'], ids=["fails", "silent"])
 def test_a_cluster_that_cannot_be_saved_is_not_wiped(tmp_path, saved):
     found = living((SAVE, saved), ("restore keep", {"success": False}))

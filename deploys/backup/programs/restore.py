@@ -92,7 +92,7 @@ def save(settings: Settings, why: str, quorum: bool) -> str | None:
 def keep_files(settings: Settings) -> str | None:
     """Keep the data of an etcd that does not answer, and its keys, where a wipe leaves them.
 
-    Returns the folder; None without data. Hard links need no space, and the disk may be full.
+    Returns the folder; None without data. By hard links, because the disk may be nearly full.
     """
     database = settings.etcd / "member/snap/db"
     if not database.exists():
