@@ -79,8 +79,10 @@ def keep_version(version: str, put_back: str, begun: bool) -> Generator[StringCo
     yield StringCommand(
         step_script(
             "put_back=$(cat)",
+            f"rm -f {WAY_BACK}/back",
             stays if begun else ":",
-            f"rm -rf {WAY_BACK} {LOGS}",
+            # "records" stays: the last rollback could not take back the cluster's records.
+            f"rm -rf {WAY_BACK}/version {SCRIPT} {FILES} {FILES}.new {LOGS}",
             shell.script("homelab/documents/kept_keep.sh", kept=FILES, written=written),
             f'printf "%s\\n" "$put_back" > {SCRIPT}',
             f"echo {version} > {WAY_BACK}/version",

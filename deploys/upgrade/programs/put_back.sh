@@ -5,7 +5,8 @@
 : "${way_back?}" "${old?}" "${new?}" "${runtime?}" "${pods?}" "${logs?}" "${recorded?}"
 : "${report?}" "${wait?}" "${finish?}"
 mkdir -p "$logs"
-exec >"$logs/report" 2>&1 # if the controller is dead, a program that prints to it fails
+[ -e "$way_back/back" ] || : >"$logs/report"
+exec >>"$logs/report" 2>&1 # if the controller is dead, a program that prints to it fails
 
 put_back() (
 	set -eu
@@ -26,10 +27,14 @@ put_back() (
 	done
 )
 
-sh -c "$report"
-put_back
-code=$? # not "if put_back", which would end the effect of set -e
+code=0
+if [ ! -e "$way_back/back" ]; then # with it, only the API's part is left, and the copies may be outdated
+	sh -c "$report"
+	put_back
+	code=$? # not "if put_back", which would end the effect of set -e
+fi
 if [ $code = 0 ] && sh -c "$wait"; then
+	: >"$way_back/back"
 	# the first control plane's upgrade has written the new version into the cluster's records
 	[ ! -e "$way_back/records" ] ||
 		again kubeadm init phase upload-config all --config "$recorded" >/dev/null || code=1

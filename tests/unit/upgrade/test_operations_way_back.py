@@ -180,5 +180,17 @@ def test_the_way_back_stays_until_the_api_has_taken_it(plane, silent):
     said = plane.sh(way_back.or_put_back("exit 1")).err
     advice = said.split("run there: ")[1].splitlines()[0].replace("sudo ", "")
     plane.write("/run/repaired")
+    plane.write(API, f"{OLD}, changed since\n")
     assert f"It runs {OLD} again.\nLogs" in plane.does(advice)
+    assert plane.read(API).endswith("changed since\n")
     plane.does(f"[ ! -e {WAY_BACK} ]")
+
+
+def test_the_next_rollback_takes_back_the_records_that_the_last_one_left(plane):
+    keep(plane)
+    plane.does(f"touch {WAY_BACK}/records {WAY_BACK}/back")
+    keep(plane)
+    replace(plane)
+    plane.sh(way_back.or_put_back("exit 1"))
+    assert plane.read(API) == f"{OLD}\n"
+    assert "upload-config all" in plane.read("/run/calls")
