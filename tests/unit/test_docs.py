@@ -157,7 +157,7 @@ def check_nox(arguments: list[str]) -> None:
 
 
 def check_pyinfra(arguments: list[str]) -> None:
-    options = [word for word in arguments if word.startswith("-")]
+    options = [word.partition("=")[0] for word in arguments if word.startswith("-")]
     assert {*options} <= pyinfra_options()
     data = [arguments[at + 1] for at, word in enumerate(arguments) if word == "--data"]
     files = [*REPO.glob("deploys/**/*.py"), *REPO.glob("operations/*.py")]
