@@ -137,10 +137,15 @@ begin)
 	# shellcheck disable=SC2086  # a list of words
 	tar -C / -cpf "$home/next/old.tar" $existing
 	for unit in $managers; do
-		! systemctl is-active -q "$unit" 2>/dev/null || echo "$unit"
+		systemctl is-active -q "$unit" && echo "$unit" && continue
+		# 3: inactive, 4: no such unit (systemctl(1), "Exit status")
+		case $? in 3 | 4) continue ;; esac
+		echo "systemd did not say whether $unit runs; the network was not changed. Run it again" >&2
+		exit 1
 	done >"$home/next/active"
 	for unit in $managers; do
-		! systemctl is-enabled -q "$unit" 2>/dev/null || echo "$unit"
+		# From the disk: a systemd that does not answer gives the same exit code as "disabled".
+		! systemctl is-enabled -q --root=/ "$unit" 2>/dev/null || echo "$unit"
 	done >"$home/next/enabled"
 	: >"$home/next/before"
 	echo "$2" >"$home/next/seconds"
@@ -189,7 +194,7 @@ verdict)
 confirm)
 	take_lock
 	[ "$(cat "$trial/state" 2>/dev/null)" = healthy ] || exec "$me" verdict
-	sh "$trial/keep"
+	sh "$trial/keep" || { echo "trial: waiting: systemd-networkd can't be enabled"; exit 0; }
 	rm -rf "$home/saved.new"
 	mkdir "$home/saved.new"
 	cp "$trial/old.tar" "$trial/enabled" "$home/saved.new"

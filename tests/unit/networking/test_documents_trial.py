@@ -39,7 +39,7 @@ class Box:
             # As on a new Debian, only networking.service is enabled and active.
             others = "is-*homelab*|is-*NetworkManager*|is-*networkd*|is-*keepalived*"
             calls = f'echo {name} "$@" >> {folder}/calls'
-            self.program(name, f'#!/bin/sh\n{calls}\ncase "$*" in {others}) exit 1;; esac\n')
+            self.program(name, f'#!/bin/sh\n{calls}\ncase "$*" in {others}) exit 3;; esac\n')
         (folder / "calls").write_text("")
 
     def program(self, name: str, text: str) -> None:
@@ -78,6 +78,23 @@ def test_a_confirmed_change_is_kept(box: Box) -> None:
     assert [line for line in box.calls if "--on-active=30" in line and line.endswith("30 s")]
     assert "systemctl --quiet enable systemd-networkd.service" in box.calls
     assert "systemctl --quiet disable networking.service" in box.calls
+
+
+def failing(pattern):
+    """A step after which systemctl fails for these arguments."""
+    return f"""sed -i '2a case "$*" in {pattern}) exit 1;; esac' systemctl"""
+
+
+def test_a_change_that_would_not_survive_a_boot_is_not_confirmed(box):
+    said = box.run(APPLY, failing("*enable*networkd*"), "$T confirm; $T back late", LEFT)
+    assert said == ["trial: waiting: systemd-networkd can't be enabled", *FILES_OF_OLD]
+    assert "systemctl --quiet disable networking.service" not in box.calls
+
+
+def test_no_trial_begins_without_knowing_what_to_start_again(box):
+    (said,) = box.run(failing("is-active*"), "$T begin 30 < pack 2>&1 || true")
+    assert said.startswith("systemd did not say whether networking.service runs")
+    assert not [call for call in box.calls if call.startswith("systemd-run")]
 
 
 def test_the_old_files_of_the_last_change_are_saved(box: Box) -> None:
