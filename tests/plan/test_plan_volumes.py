@@ -207,6 +207,23 @@ def test_a_machine_is_not_just_dropped_from_the_inventory(tmp_path):
     assert "still in the cluster, with the volumes photos/lost" in ran.err
 
 
+def test_a_disk_that_cannot_be_searched_stops_a_reset_unless_its_data_may_be_lost(tmp_path):
+    says = {"CACHEDIR.TAG": FAILS}
+    ran = run(tmp_path, "reset", "machine=w1", says=says)
+    assert (ran.code, ran.steps) == (1, [])
+    assert "--data without_backup=w1" in ran.err
+    assert ran_on(run(tmp_path, "reset", "machine=w1", "without_backup=w1", says=says), "cp1")
+
+
+def test_the_data_of_a_dropped_machine_that_is_found_late_is_not_called_missing(
+    tmp_path, monkeypatch
+):
+    monkeypatch.delenv("HOMELAB_BACKUP")
+    ran = run(tmp_path, "cluster", says={"get nodes -o name": "node/gone", "not touched": FAILS})
+    assert (ran.code, ran.steps[-1][0]) == (1, "Summary: missing volumes")
+    assert "start=empty" not in ran.err
+
+
 def test_a_blank_machine_blocks_its_volumes_before_it_joins(tmp_path, monkeypatch):
     monkeypatch.delenv("HOMELAB_BACKUP")
     ran = run(tmp_path, "cluster", blank="w1", says={LIST: ""})

@@ -32,7 +32,7 @@ def check_volumes(
     for machine in leaving:
         name = machine.name
         claims = [*map(saved_as, reading.folders(name))] if name in reachable else []
-        for folder in reading.left_out(name) if name in reachable else ():
+        for folder in _left_out(run, name) if name in reachable and not allowed else ():
             logger.warning(f"{name}: the backup LEAVES OUT {folder}")
         if derived.repository_on(run.site, machine):
             logger.warning(f"{name}: THE BACKUPS ARE ON THIS MACHINE; do not erase its disk")
@@ -112,6 +112,13 @@ def back_up_last_writes(run: Run) -> None:
         verify=True,
         _timeout=reading.LIMIT_S,
     )
+
+
+def _left_out(run: Run, machine: str) -> list[str]:
+    try:
+        return reading.left_out(machine)
+    except DeployError as error:
+        raise DeployError(f"{error}\nNothing was changed. {_advice(run)}") from None
 
 
 def _advice(run: Run) -> str:

@@ -40,7 +40,9 @@ def check(run: Run, machine: Machine) -> None:
     refuse_dropped(run, volumes)
 
 
-def refuse_dropped(run: Run, volumes: Sequence[Volume]) -> None:
+def refuse_dropped(
+    run: Run, volumes: Sequence[Volume], outcome: str = "Nothing was changed"
+) -> None:
     """DeployError if a node with volumes was deleted from the inventory without a reset."""
     allowed = str(host.data.get("without_backup", "")).split(",")
     gone = {volume.home for volume in volumes if volume.lost} - {"", *allowed}
@@ -51,7 +53,7 @@ def refuse_dropped(run: Run, volumes: Sequence[Volume]) -> None:
         own = ", ".join(str(volume) for volume in volumes if volume.home in dropped)
         raise DeployError(
             f"{', '.join(dropped)}: not in the inventory, but still in the cluster, with the "
-            f"volumes {own}. Nothing was changed. Declare the machine again and take it out, which "
+            f"volumes {own}. {outcome}. Declare the machine again and take it out, which "
             f"backs them up: {reading.command('reset', machine=dropped[0])}\n"
             f"Or, if their newest data may be lost, add: --data without_backup={','.join(dropped)}"
         )
@@ -92,7 +94,10 @@ def _in_backup(run: Run) -> list[str]:
 
 
 def _report(run: Run) -> None:
-    missing = reading.missing(reading.volumes(run.site, run.anchor.name))
+    volumes = reading.volumes(run.site, run.anchor.name)
+    if not run.snapshot:  # :func:`check` may have found no API
+        refuse_dropped(run, volumes, "Their data was not touched")
+    missing = reading.missing(volumes)
     for volume in missing:
         logger.warning(f"{volume}: its data on {volume.home} is missing; its pods wait")
     if missing:

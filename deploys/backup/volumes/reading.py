@@ -73,8 +73,11 @@ def folders(machine: str) -> list[str]:
 def left_out(machine: str) -> list[str]:
     """The folders that the backup leaves out. Pods have chosen their names."""
     hidden = f"-path {VOLUMES}/{PRIVATE} -prune -o -path '{VOLUMES}/.deleted/*' -prune -print"
-    find = f"find {VOLUMES}/ {hidden} -o -name CACHEDIR.TAG -printf '%h\\n' | cat -v"
-    return ask(machine, f"search {VOLUMES}", find, LIMIT_S).splitlines()
+    find = f"find {VOLUMES}/ -ignore_readdir_race {hidden} -o -name CACHEDIR.TAG -printf '%h\\n'"
+    # A folder that a running pod deletes can fail a search. A plain pipe would hide a failure.
+    search = f'for _ in 1 2 3; do found=$({find}) && break; done && printf %s "$found" | cat -v'
+    search = f"[ -e {VOLUMES} ] || exit 0; {search}"
+    return ask(machine, f"search {VOLUMES}", search, LIMIT_S).splitlines()
 
 
 def missing(found: Sequence[Volume]) -> list[Volume]:
