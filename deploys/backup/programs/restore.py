@@ -98,6 +98,8 @@ def keep_files(settings: Settings) -> str | None:
     if not database.exists():
         return None
     folder = settings.etcd / f"unsaved-{database.stat().st_ino}"  # the same in a repeated run
+    while folder.exists() and _logs(settings.etcd) - _logs(folder):  # etcd has run since then
+        folder = folder.with_name(f"{folder.name}-newer")
     if not folder.exists():
         with plane.explained(f"etcd's files can't be kept in {folder}"):
             new = folder.with_suffix(".new")
@@ -110,6 +112,10 @@ def keep_files(settings: Settings) -> str | None:
             plane.run("sync", "--file-system", new)
             new.rename(folder)
     return str(folder)
+
+
+def _logs(folder: Path) -> set[str]:
+    return {file.name for file in folder.glob("member/wal/*.wal")}
 
 
 def place(settings: Settings, machine: str, address: str, new: bool) -> None:
