@@ -67,7 +67,11 @@ def control_plane(run: Run, machine: Machine, etcd_initial: str) -> Layer:
         check=_kubelet_check(CONFIG),
         activate=_configuration_script(run, machine, files),
         live=live,
-        rewrite=Rewrite(then=_outdated_apiserver(files, "%Z") + "mark_same"),
+        rewrite=Rewrite(
+            # `live` also passes with a silent runtime, and the mark would hide a due restart.
+            when=_outdated_apiserver(files, "%Y") + 'found=$(find_outdated) && [ -z "$found" ]',
+            then=_outdated_apiserver(files, "%Z") + "mark_same",
+        ),
     )
 
 

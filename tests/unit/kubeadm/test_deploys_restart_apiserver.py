@@ -58,3 +58,11 @@ def test_rewritten_comments_do_not_restart_it_at_the_next_change(machine):
         ( {layer.rewrite.then} ); find_outdated | wc -l
         echo key >{ENCRYPTION}; find_outdated | wc -l""")
     assert said.split() == ["1", "0", "1"]
+
+
+def test_without_an_answer_of_the_runtime_no_file_is_marked_as_read(machine):
+    when = control_plane(run_of(rack()), rack().machines[0], "").rewrite.when
+    machine.program("crictl", CRICTL)
+    machine.does(when)
+    machine.program("crictl", "#!/bin/sh\nexit 1\n")
+    assert machine.sh(when).code == 1
