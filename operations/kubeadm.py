@@ -243,14 +243,25 @@ def withdraw_tokens() -> Generator[StringCommand, None, None]:
     yield StringCommand(step_script(AGAIN, f"again {delete}", f"rm -f {TOKENS}"))
 
 
+def await_signature(api: str) -> str:
+    """Shell that waits a little for the controller manager to sign cluster-info with a token.
+
+    kubeadm verifies the signature, but looks for it only every 5 s (DiscoveryRetryInterval in
+    cmd/kubeadm/app/constants/constants.go).
+    """
+    ask = f"curl -sk --max-time 1 {api}/api/v1/namespaces/kube-public/configmaps/cluster-info"
+    return f"for _ in $(seq 20); do {ask} | grep -q jws-kubeconfig- && break; sleep 0.4; done"
+
+
 @operation()
 def join_worker(
-    site: str, documents: Callable[[], str], on_failure: Sequence[Condition] = ()
+    site: str, documents: Callable[[], str], on_failure: Sequence[Condition] = (), api: str = ""
 ) -> Generator[StringCommand, None, None]:
     """Join a worker by TLS bootstrap. ``documents`` returns the JoinConfiguration during the run.
 
     An unfinished worker starts again from the beginning: it has run no pods yet.
     ``on_failure``: the conditions that the post-mortem checks if the step fails.
+    ``api``: the URL of a cluster that has just started, see :func:`await_signature`.
     """
     script = step_script(
         "[ ! -e /etc/kubernetes/kubelet.conf ] || systemctl stop kubelet",
@@ -260,6 +271,7 @@ def join_worker(
         # a file, because kubeadm reads it twice; /run is in memory, so no disk ever has the token
         "umask 077; trap 'rm -f /run/homelab-join.yaml' EXIT",
         "cat > /run/homelab-join.yaml; umask 022",
+        *([await_signature(api)] if api else []),
         "( kubeadm join --skip-phases=preflight --config /run/homelab-join.yaml ) 9>&-",
         keep_copies(),
         claim_machine(site, "member"),

@@ -17,6 +17,14 @@ from operations import conditions, gate
 from operations.run import Run
 
 
+def separate_dns(run: Run) -> None:
+    """The scheduler may place both pods before it sees a second node as ready. Other pod networks
+    than ``bridge`` come later, and the pods wait for them."""
+    kubernetes = run.site.kubernetes
+    if kubernetes.coredns and kubernetes.cni == "bridge":
+        dns.separate_first_pods(name="Workers: CoreDNS may move to them")
+
+
 def spread_dns(run: Run) -> None:
     """Move one of CoreDNS's pods: at first both run on the first control plane."""
     if run.site.kubernetes.coredns and len(derived.nodes(run.site)) > 1:

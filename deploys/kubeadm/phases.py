@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from deploys.backup import restore
+from deploys.health import steps as health
 from deploys.kubeadm.steps import first_control_plane, join, rolling
 from homelab.site.model import Machine
 from operations import stage
@@ -58,6 +59,9 @@ def join_second_control_plane(run: Run, machine: Machine) -> None:
 def join_first_workers(run: Run, machine: Machine) -> None:
     if _before_workers(run):
         _join_workers(run, machine)
+        stage.note_stage(name="Stage: workers have joined")
+        if machine == run.anchor and join.new_workers(run):
+            health.separate_dns(run)
 
 
 @phase("Control planes")

@@ -67,6 +67,7 @@ def test_the_stages_are_in_order(name: str, plan: Ran) -> None:
         second,
         "Stage: workers",
         "Stage: workers join",
+        "Stage: workers have joined",
         third,
         "Stage: control planes are healthy",
         "Stage: pod network",
@@ -98,6 +99,8 @@ def test_each_step_is_in_its_stage(name: str, plan: Ran) -> None:
     ]
     assert not stages["workers"]  # the token was created together with the cluster
     assert stages["workers join"][-1] == ("Workers: join", workers)
+    early = [("Workers: CoreDNS may move to them", [first])] if name == "lab" else []  # bridge
+    assert stages["workers have joined"] == early
     assert [name for name, hosts in stages["health"] if hosts == [first]] == [
         "Nodes: labels and taints",  # with fake machines, nobody can list the nodes yet
         "Health: CoreDNS on more than one machine",
@@ -193,7 +196,7 @@ def test_every_machine_takes_part_in_every_stage(run: Ran) -> None:
     step on one machine before the others have finished."""
     everybody = {machine.name for machine in plans.site("lab").machines}
     stages = [(step, set(hosts)) for step, hosts in run.steps if step.startswith("Stage: ")]
-    assert len(stages) == 13
+    assert len(stages) == 14
     assert [step for step, hosts in stages if hosts != everybody] == []
 
 

@@ -38,6 +38,23 @@ class DnsPlaces(FactBase[frozenset[str]]):
 
 
 @operation()
+def separate_first_pods() -> Generator[StringCommand, None, None]:
+    """Delete one of a new cluster's two pods if they share a node, and do not wait for the next.
+
+    That spares :func:`spread_dns` its rollout. It checks the result, so a failure here is none.
+    """
+    kubectl = f"{OWN_KUBECTL} --request-timeout=10s -n kube-system"
+    rows = """'{range .items[*]}{.metadata.name} {.spec.nodeName}{"\\n"}{end}'"""
+    yield StringCommand(
+        step_script(
+            f"{kubectl} get pods -l k8s-app=kube-dns -o jsonpath={rows} |",
+            "awk 'NF == 2 && seen[$2]++ {print $1}' |",
+            f"xargs -r {kubectl} delete pod --wait=false >/dev/null || :",
+        )
+    )
+
+
+@operation()
 def spread_dns(seconds: int, restored: bool = False) -> Generator[StringCommand, None, None]:
     """Restart CoreDNS if one machine runs all of its pods; the new pods go to different machines.
 

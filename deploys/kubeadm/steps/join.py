@@ -132,6 +132,7 @@ def join_worker(run: Run, machine: Machine) -> None:
         name="Workers: join",
         site=run.site.name,
         documents=lambda: _join_documents(run, machine),
+        api=derived.api_url(run.site) if run.founding else "",
         on_failure=conditions.machine_sound(run.site, machine),
     )
 

@@ -71,3 +71,16 @@ def test_after_a_restore_the_places_count_only_when_the_rollout_has_ended(machin
     (command,) = dns.spread_dns._inner(seconds=77, restored=True)
     machine.does(command.get_raw_value())
     assert "rollout restart" in machine.read("/run/asked")
+
+
+@pytest.mark.parametrize(
+    ("pods", "deleted"),
+    [("a x1\nb x1\n", ["b"]), ("a x1\nb x2\n", []), ("a \nb \n", []), ("", [])],
+)
+def test_one_of_two_first_pods_on_a_node_is_deleted(machine, pods, deleted):
+    machine.program("kubectl", KUBECTL.replace("--field-selector=status.phase=Running ", ""))
+    machine.write("/run/places", pods)
+    machine.write("/run/asked", "")
+    (command,) = dns.separate_first_pods._inner()
+    machine.does(command.get_raw_value())
+    assert machine.read("/run/asked").partition("delete pod --wait=false")[2].split() == deleted
