@@ -61,6 +61,7 @@ PHASES = (
     kubeadm.start_first_control_plane,
     kubeadm.join_second_control_plane,
     kubeadm.join_first_workers,
+    kubeadm.separate_dns,
     kubeadm.join_control_planes,
     kubeadm.join_workers,
     cilium.install,

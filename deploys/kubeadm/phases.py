@@ -59,6 +59,11 @@ def join_second_control_plane(run: Run, machine: Machine) -> None:
 def join_first_workers(run: Run, machine: Machine) -> None:
     if _before_workers(run):
         _join_workers(run, machine)
+
+
+@phase("CoreDNS")
+def separate_dns(run: Run, machine: Machine) -> None:
+    if _before_workers(run):
         stage.note_stage(name="Stage: workers have joined")
         if machine == run.anchor and join.new_workers(run):
             health.separate_dns(run)
