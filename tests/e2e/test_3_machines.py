@@ -153,4 +153,4 @@ def test_only_root_can_read_the_labs_disks(rig: Rig) -> None:
 def test_a_flushed_firewall_is_restored_within_ten_seconds(rig: Rig) -> None:
     there = "nft list table inet homelab >/dev/null 2>&1"
     wait = f"for n in $(seq 10); do {there} && exit; sleep 1; done; exit 1"
-    rig.root(rig.workers[0], f"nft delete table inet homelab; ! {there}; {wait}")
+    rig.root(rig.site.machines[-1].name, f"nft delete table inet homelab; ! {there}; {wait}")

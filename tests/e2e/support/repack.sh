@@ -13,7 +13,8 @@ for name in "$@"; do
     else mkdir -p "$root${path%/*}"; cp -a "$path" "$root$path"; fi
   done
   for part in preinst postinst prerm postrm conffiles triggers; do
-    [ ! -e "/var/lib/dpkg/info/$name.$part" ] || cp -a "/var/lib/dpkg/info/$name.$part" "$root/DEBIAN/"
+    file=/var/lib/dpkg/info/$name.$part
+    [ ! -e "$file" ] || cp -a "$file" "$root/DEBIAN/$part"
   done
   dpkg-query -s "$name" | sed -E '/^(Status|Conffiles):/d; /^ \//d; s/^Version: .*/&+homelab1/' \
     >"$root/DEBIAN/control"
