@@ -17,6 +17,8 @@ def migrate_one_by_one(run: Run, machine: Machine) -> None:
         stage.note_stage(name="Stage: prepare the change to Cilium")
         if machine == run.anchor:
             migration.begin(run)
+    elif machine == run.anchor:
+        migration.test_last_node(run)
     for target in host.loop(migration.with_bridge(run)):
         stage.note_stage(name=f"Stage: Cilium connects the pods of {target.name}")
         if machine == target:

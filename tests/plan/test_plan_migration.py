@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 import pytest
 
+from facts.kubernetes.nodes import DEPLOY
 from homelab.site import derived
 from homelab.site.lock import beside
 from tests.plan import answers, plans
@@ -118,6 +120,25 @@ def test_a_killed_migration_goes_on_with_the_nodes_that_are_left(
         "kube-proxy: x99-1, Cilium replaces it": ["x99-1"],
     }
     assert ("kube-proxy: its rules are deleted", ["x99-1", "x99-2"]) in ran.changes
+
+
+@pytest.mark.parametrize("manager", [DEPLOY, "kubectl-cordon"])
+def test_a_last_node_that_failed_the_traffic_test_passes_it_before_it_gets_pods(
+    tmp_path, monkeypatch, manager
+):
+    listed = answers.nodes
+    claim = [{"manager": manager, "fieldsV1": {"f:spec": {"f:unschedulable": {}}}}]
+    name = '"name": "x99-3",'
+    cordoned = f'{name} "managedFields": {json.dumps(claim)},'
+    monkeypatch.setattr(answers, "nodes", lambda site: listed(site).replace(name, cordoned))
+    ran = plan(tmp_path, monkeypatch, {})
+    assert ran.code == 0, ran.err
+    wanted = [
+        "Pod network: all pods reach each other, before the last node gets pods",
+        "Nodes: labels and taints",
+    ]
+    found = [step for step, _ in ran.changes if step in wanted]
+    assert found == (wanted if manager == DEPLOY else [])
 
 
 def test_without_the_old_range_nothing_is_changed(

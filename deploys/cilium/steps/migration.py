@@ -12,6 +12,7 @@ from deploys.cilium.operations import pod_network as operations
 from deploys.cilium.steps import pod_network
 from deploys.health import steps as health
 from deploys.health.operations.health import prove_traffic
+from deploys.health.operations.nodes import read_nodes
 from deploys.preflight.pod_network import old_network
 from homelab.site import derived
 from homelab.site.model import Machine
@@ -66,6 +67,17 @@ def begin(run: Run) -> None:
         pod_network.install_beside(run)
     test_traffic(run, "before the first node")
     health.mark_nodes(run)  # an earlier run that failed in this test has left a node cordoned
+
+
+def test_last_node(run: Run) -> None:
+    """If the last node has failed its test, only its cordon shows that, and the health phase would
+    end the cordon before its own test. Called on the anchor only."""
+    # A node that has to join again could not start its pod.
+    if not run.site.network.old_pod_cidr or run.unfinished(derived.nodes(run.site)):
+        return
+    nodes = read_nodes().nodes
+    if nodes is None or any(node.cordoned_by_deploy for node in nodes):
+        test_traffic(run, "before the last node gets pods")
 
 
 def change_pods(run: Run, machine: Machine) -> None:
