@@ -18,9 +18,23 @@ from homelab_tools.cli.common import Command, inventory_option
 @runs.start_option
 @runs.without_backup_option
 @runs.ignore_ceph_option
-def command(inventory: Path, yes: bool, dry: bool, network_only: bool, **data: str | None) -> None:
+@click.option(
+    "--parallel",
+    type=click.IntRange(1),
+    metavar="N",
+    help="Run a step on at most N machines at once. Use 1 for VMs that share few cores.",
+)
+def command(
+    inventory: Path,
+    yes: bool,
+    dry: bool,
+    network_only: bool,
+    parallel: int | None,
+    **data: str | None,
+) -> None:
     """Make the cluster, or apply a changed inventory.
 
     It shows what it will do, and asks. After a failure or Ctrl-C the same command goes on.
     """
-    runs.start(runs.deploy_command(network_only, data), inventory, data, yes=yes, dry=dry)
+    name = runs.deploy_command(network_only, data)
+    runs.start(name, inventory, data, parallel=parallel, yes=yes, dry=dry)

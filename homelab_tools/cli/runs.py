@@ -43,15 +43,23 @@ def deploy_command(network_only: bool, data: dict[str, str | None]) -> str:
     return "deploy --network-only" if network_only else "deploy"
 
 
-def start(command: str, inventory: Path, data: dict[str, str | None], **how: bool) -> NoReturn:
+def start(
+    command: str,
+    inventory: Path,
+    data: dict[str, str | None],
+    *,
+    parallel: int | None = None,
+    **how: bool,
+) -> NoReturn:
     """Become the process that runs pyinfra: gevent needs a new interpreter."""
     from homelab_tools.screens.request import VARIABLE, Request
 
     if not inventory.is_file():  # pyinfra would take the word for a host's name
         raise click.ClickException(f"there is no inventory {inventory}")
     given = {key: value for key, value in data.items() if value is not None}
-    request = Request(command, given, **how)
+    request = Request(command, given, parallel=parallel, **how)
     words = [word for key, value in given.items() for word in ("--data", f"{key}={value}")]
+    words += request.limit
     words += ["-y", *["--dry"] * request.dry]  # the screen asks, not pyinfra
     argv = pyinfra_process.command(
         inventory, hints.DEPLOYS[command], *words, module="homelab_tools.screens"

@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import IO, Any
+from typing import Any
 
 from rich.console import Console
 
@@ -37,6 +37,7 @@ from homelab_tools.drift.read import read
 from homelab_tools.drift.reading import nothing_read
 from homelab_tools.drift.report import UNKNOWN, Acceptance, Report
 from homelab_tools.drift.transport import by_reader
+from homelab_tools.output import print_result
 
 Ask = Callable[[Site, Iterable[tuple[str, dict[str, Any]]]], View]
 
@@ -142,7 +143,7 @@ def _report_failure(args: Namespace, name: str, reason: str) -> int:
             where = getattr(args, form)
             with suppress(OSError):  # this may be the reason
                 if where == "-" and not args.printed:
-                    _print(RENDER[form](report) + "\n", sys.stdout)
+                    print_result(RENDER[form](report) + "\n", sys.stdout)
                 elif where and where != "-":
                     _write(form, where, report)
         notifications.send_failure(args, report)
@@ -203,7 +204,7 @@ def _show(args: Namespace, report: Report) -> None:
         where = getattr(args, form)
         if where == "-":
             on_stdout = args.printed = True
-            _print(render(report) + "\n", sys.stdout)
+            print_result(render(report) + "\n", sys.stdout)
         elif where:
             try:
                 _write(form, where, report)
@@ -213,19 +214,7 @@ def _show(args: Namespace, report: Report) -> None:
     console = Console(stderr=on_stdout)
     with console.capture() as drawn:
         console.print(terminal.draw(report))
-    _print(drawn.get(), console.file)
-
-
-def _print(text: str, stream: IO[str]) -> None:
-    """A reader that has left, as ``head`` does, is no failure of drift.
-
-    https://docs.python.org/3/library/signal.html#note-on-sigpipe
-    """
-    try:
-        print(text, end="", file=stream, flush=True)
-    except BrokenPipeError:
-        with Path(os.devnull).open("w") as nowhere:
-            os.dup2(nowhere.fileno(), stream.fileno())
+    print_result(drawn.get(), console.file)
 
 
 def _write(form: str, file: str, report: Report) -> None:

@@ -16,6 +16,12 @@ class Request:
     yes: bool = False
     dry: bool = False
     as_json: bool = False
+    parallel: int | None = None
+
+    @property
+    def limit(self) -> list[str]:
+        """The option of `homelab deploy`, which is pyinfra's too."""
+        return [f"--parallel={self.parallel}"] if self.parallel else []
 
     @property
     def deploys(self) -> bool:
@@ -27,7 +33,7 @@ class Request:
 
     def to_run(self, *words: str) -> str:
         """The command that makes the changes."""
-        return hints.hint(self.command, *words, inventory=None, **self.data)
+        return hints.hint(self.command, *self.limit, *words, inventory=None, **self.data)
 
     def to_plan(self) -> str:
         if not self.deploys:

@@ -14,6 +14,7 @@ from pyinfra.api.state import State, StateStage
 from deploys.run import this_run
 from homelab import hints
 from homelab_tools.exits import Exit
+from homelab_tools.output import print_result
 from homelab_tools.screens import plan_text, values, verdict
 from homelab_tools.screens.messages import Messages
 from homelab_tools.screens.phases import PREFLIGHT, Phases
@@ -72,7 +73,8 @@ class Session:
         has_steps = any(machine.steps for machine in plan)
         if self.request.as_json:
             warnings = [hints.reword(text) for text in self.messages.warnings.texts]
-            print(json.dumps(to_json(this_run().site.name, plan, warnings), indent=2))
+            text = json.dumps(to_json(this_run().site.name, plan, warnings), indent=2)
+            print_result(f"{text}\n", sys.stdout)
         elif has_steps:
             plan_text.show_plan(self.terminal, plan)
         if changed := sum(machine.changes for machine in plan):

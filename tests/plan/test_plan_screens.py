@@ -4,6 +4,7 @@ import base64
 import os
 import re
 import signal
+import subprocess
 
 import pytest
 
@@ -13,7 +14,7 @@ from facts.layer import APPLIED
 from operations.wipe import reset_script
 from tests.plan import answers, plans
 from tests.plan.cli import PYINFRA, REPO, save_kubeconfig
-from tests.plan.screen import HOMELAB, QUESTION, Typed, log, piped, rows
+from tests.plan.screen import HOMELAB, QUESTION, Typed, log, piped, rows, variables
 
 # The step that wipes a machine lasts until the test makes the file `go`.
 SLOW_WIPE = """
@@ -39,6 +40,9 @@ def _ask(connector):
     if connector.host.name == "cp1":
         assert (getpass.getpass("Passphrase: "), input("Host key? ")) == ("sesame", "y")
 _Fake.connect = _ask
+"""
+PARALLEL = """
+_Fake.connect = lambda connector: _Path("parallel").write_text(str(connector.state.config.PARALLEL))
 """
 
 
@@ -92,6 +96,28 @@ def test_a_deploy_without_changes_asks_nothing_and_fits_5_plain_lines(tmp_path, 
     assert rows(ran.out) <= 5
     assert "\nNo changes (" in ran.out
     assert "\x1b" not in ran.out
+
+
+def test_parallel_reaches_pyinfra_and_the_next_command(tmp_path):
+    site = plans.site("lab")
+    found = answers.bare(site)
+    assert (
+        "Next: homelab deploy --parallel=1 -y" in piped(tmp_path, "deploy --parallel 1", found).err
+    )
+    found["cp1"].append((Nodes().command(), answers.nodes(site)))
+    ran = piped(tmp_path, "deploy --parallel 2 -y", found, more=PARALLEL)
+    assert ran.code == 0, ran.err
+    assert (tmp_path / "parallel").read_text() == "2"
+
+
+def test_a_plan_whose_reader_has_left_has_not_failed(tmp_path, finished):
+    with subprocess.Popen(
+        [*HOMELAB, "plan", "--json"], cwd=tmp_path, env=variables(tmp_path, finished),
+        stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+    ) as plan:  # fmt: skip
+        plan.stdout.close()
+        assert "No changes." in plan.stderr.read()
+    assert plan.returncode == 0
 
 
 def test_a_plan_has_diffs_and_interruptions(tmp_path, finished):
