@@ -1,5 +1,6 @@
-"""Lists and tables that fit a screen."""
+"""Words of messages: lists and tables that fit a screen, and the errors of sudo."""
 
+import re
 from collections.abc import Iterable, Sequence
 
 
@@ -18,3 +19,8 @@ def table(rows: Sequence[tuple[str, ...]]) -> str:
         "  ".join(word.ljust(w) for word, w in zip(line, widths, strict=True)).rstrip()
         for line in lines
     )
+
+
+def is_about_sudo(error: str) -> bool:
+    """Whether a login has failed because sudo is missing or refuses. env quotes the name."""
+    return bool(re.search(r"\bsudo'?: |\bsudoers file|may not run sudo", error))

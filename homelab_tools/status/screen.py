@@ -12,7 +12,7 @@ from click import style
 from homelab.escape import make_visible
 from homelab.hints import hint
 from homelab_tools.status.judge import Row, Status
-from homelab_tools.wording import table
+from homelab_tools.wording import is_about_sudo, table
 
 FORMAT = "homelab-status/1"
 ROWS = 8  # with the checks and the prompt, 24 lines
@@ -43,7 +43,7 @@ def lines(status: Status, width: int, everything: bool = False) -> Iterator[str]
         yield f"{status.site} is healthy."
     elif status.blank:
         yield f"{status.site} has no cluster yet. See what a deploy would do: {hint('plan')}"
-    elif "sudo: " in status.checks["machines"].text:
+    elif is_about_sudo(status.checks["machines"].text):
         yield f"Set sudo up: {hint('prepare')}"
     elif any(check.state == "bad" for check in status.checks.values()):
         yield f"{status.site} is not healthy. Causes and fixes: {hint('drift')}"

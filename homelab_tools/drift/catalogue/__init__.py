@@ -12,6 +12,7 @@ from homelab import hints
 from homelab.drift.finding import Finding
 from homelab.drift.rule import Rule
 from homelab_tools.drift.catalogue import deployed_files, own_rules
+from homelab_tools.wording import is_about_sudo
 
 PKI = "/etc/kubernetes/pki"
 RULES: Mapping[str, Rule] = MappingProxyType(
@@ -66,6 +67,8 @@ def _template(finding: Finding) -> str:
     """The rule's text with the user's commands, before any text of a machine is in it."""
     inventory = None if finding.inventory == "INVENTORY" else finding.inventory
     fix = rule_of(finding).fix.replace("-- {inventory}", "-- INVENTORY")
+    if finding.rule == "read.machine" and is_about_sudo(finding.actual):
+        fix = "run ./nox -s prepare -- INVENTORY"
     return "".join(
         hints.reword(text, inventory).replace("{", "{{").replace("}", "}}")
         + (f"{{{field}}}" if field else "")

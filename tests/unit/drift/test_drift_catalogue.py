@@ -127,3 +127,16 @@ def test_the_fix_for_a_binding_names_its_namespace() -> None:
 def test_the_documented_rules_match_the_code() -> None:
     again = "python3 -m homelab_tools.drift.catalogue > docs/drift-rules.md"
     assert (REPO / "docs/drift-rules.md").read_text(encoding="utf-8") == table(), again
+
+
+@pytest.mark.parametrize(
+    ("error", "fix"),
+    [
+        ("sh: 1: sudo: not found", "run homelab prepare"),
+        ("sudo: a password is required", "run homelab prepare"),
+        ("timed out", "find out why w1 does not answer"),
+    ],
+)
+def test_a_machine_without_sudo_gets_the_command_that_sets_it_up(monkeypatch, error, fix):
+    monkeypatch.setenv("HOMELAB_COMMAND", "homelab")
+    assert fix_of(Finding("read.machine", "w1", "w1", "an answer", error)).startswith(fix)

@@ -127,6 +127,8 @@ def test_certificates_at_other_times(days, text):
         ({"silent": "no answer"}, "--wait 20"),
         ({"silent": "Network is unreachable"}, "not healthy"),
         ({"silent": "sudo: a password is required"}, "prepare"),
+        ({"silent": "env: 'sudo': No such file or directory"}, "prepare"),
+        ({"silent": "homelab is not in the sudoers file."}, "prepare"),
         ({"quorum": False}, "drift"),
     ],
 )
