@@ -24,7 +24,8 @@ class Contact(BaseStateCallback):
 
     # pyinfra declares these callbacks static, but calls them on the instance.
     def operation_start(self, state: State, op_hash: str) -> None:  # type: ignore[override]
-        if not _is_serial(state, op_hash):
+        # A stage changes nothing, and the step after it asks in any case.
+        if not _is_serial(state, op_hash) and not _step_name(state, op_hash).startswith("Stage: "):
             _refuse_without_locks(state, op_hash)
 
     def operation_host_start(self, state: State, host: Host, op_hash: str) -> None:  # type: ignore[override]

@@ -192,15 +192,19 @@ def record_cluster(site: str, addons: tuple[str, ...]) -> Generator[StringComman
 
 
 @operation()
-def record_member(site: str, address: str) -> Generator[StringCommand, None, None]:
+def record_member(
+    site: str, address: str, upload: bool = True
+) -> Generator[StringCommand, None, None]:
     """Record a new control plane in the cluster and on the machine itself.
 
     From now on its kubelet uses the machine's own API server, see :func:`kubelet_asks`.
+    ``upload``: also kubeadm's configuration of the cluster.
     """
+    configuration = f"again kubeadm init phase upload-config kubeadm --config {RECORDED}"
     yield StringCommand(
         step_script(
             AGAIN,
-            f"again kubeadm init phase upload-config kubeadm --config {RECORDED}",
+            *([configuration] if upload else []),
             f"again kubeadm init phase mark-control-plane --config {CONFIG}",
             kubelet_asks(f"{address}:{API_PORT}"),
             f"if {_ROTATES}; then {_FINALIZE}; else systemctl restart kubelet; fi",

@@ -5,6 +5,7 @@ They are most of a plan's time. The steps and their order stay the same.
 
 from __future__ import annotations
 
+import atexit
 import gc
 import inspect
 import sys
@@ -17,6 +18,7 @@ from pyinfra.api import arguments, connectors, util
 def install() -> None:
     """Replace the functions that pyinfra's modules have imported from the standard library."""
     gc.set_threshold(20_000)  # modules and steps stay until the end: a collection frees little
+    atexit.register(gc.freeze)  # and the collections at the exit free nothing that matters
     # pyinfra orders steps by line numbers. It does not use the source text that inspect reads.
     vars(util).update(stack=_stack, getframeinfo=_place)
     for names, name in ((vars(arguments), "get_type_hints"), (vars(connectors), "entry_points")):

@@ -1,4 +1,4 @@
-"""Certificates that have expired while machines were switched off."""
+"""Renew certificates that have expired while machines were off, and approve those of new nodes."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from pyinfra import inventory
 from pyinfra.api import StringCommand, operation
 
 from deploys.certificates.documents.renewal import SCRIPT
+from deploys.certificates.documents.serving import JOB
 from homelab import shell
 from operations import quiet
 from operations.kubeadm import CONFIG
@@ -19,6 +20,12 @@ def renew_control_plane() -> Generator[StringCommand, None, None]:
     """Run the script of the nightly timer, which can't run during a deploy. It waits until etcd has
     all members again, so all control planes must run it at the same time."""
     yield StringCommand(SCRIPT)
+
+
+@operation()
+def approve_serving() -> Generator[StringCommand, None, None]:
+    """Start the timer's job, and do not wait: the health gate checks the result."""
+    yield StringCommand(f"systemctl start --no-block {JOB.name}.service")
 
 
 def sign_kubelet(node: str) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from deploys.backup import restore
+from deploys.certificates import operations as certificates
 from deploys.health import steps as health
 from deploys.kubeadm.steps import first_control_plane, join, rolling
 from homelab.site.model import Machine
@@ -75,6 +76,8 @@ def join_control_planes(run: Run, machine: Machine) -> None:
     rest = [plane for plane in planes if plane not in _before_workers(run)]
     take_turns("control plane", rest, join.join_control_plane, run, machine)
     stage.note_stage(name="Stage: control planes are healthy")
+    if machine == run.anchor and _before_workers(run):  # while the last API server starts
+        certificates.approve_serving(name="Control planes: kubelets get serving certificates")
     if machine in planes:
         join.finish_control_plane(run, machine)
 

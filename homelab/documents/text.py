@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterable, Mapping, Set
+from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import Any
 
@@ -89,7 +90,21 @@ class _Dumper(yaml.SafeDumper):
 
 def dump_yaml(*documents: Any) -> str:
     """One YAML text of one or more documents, keys in the order given."""
-    text = yaml.dump_all(documents, Dumper=_Dumper, sort_keys=False, default_flow_style=False)
+    return _dump(_Documents(repr(documents), documents))
+
+
+@dataclass(frozen=True)
+class _Documents:
+    """Plain data as a cache's key."""
+
+    text: str
+    documents: tuple[Any, ...] = field(compare=False)
+
+
+@lru_cache(maxsize=64)
+def _dump(key: _Documents) -> str:
+    """Cached: a plan writes the same documents many times, which would take half of its time."""
+    text = yaml.dump_all(key.documents, Dumper=_Dumper, sort_keys=False, default_flow_style=False)
     return str(text)
 
 

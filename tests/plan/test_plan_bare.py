@@ -94,6 +94,7 @@ def test_each_step_is_in_its_stage(name: str, plan: Ran) -> None:
         assert places == sorted(places), steps_of
         assert places[-1] == len(steps_of) - 1
     assert stages["control planes are healthy"] == [
+        ("Control planes: kubelets get serving certificates", [first]),
         ("Control planes: gate", sorted([second, third])),
         ("Control planes: recorded", sorted([second, third])),
     ]
@@ -159,6 +160,13 @@ def test_settings_of_a_single_machine_are_not_uploaded_to_the_cluster(run: Ran) 
     }
     assert len(uploads) >= 3
     assert [line for line in uploads if CONFIG in line] == []
+
+
+def test_a_new_cluster_is_uploaded_once_and_each_kubelet_is_checked_once(run):
+    for machine, commands in run.executed.items():
+        uploads = [c for c in commands if "upload-config kubeadm" in c]
+        assert len(uploads) == (machine == "cp1"), machine
+        assert len([c for c in commands if "--exit-on-lock-contention" in c]) == 1, machine
 
 
 def test_each_step_runs_on_the_machines_that_the_site_declares(name: str, plan: Ran) -> None:

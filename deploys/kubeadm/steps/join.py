@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from pyinfra import host, inventory
 
 from deploys.kubeadm import layers
 from deploys.kubeadm.documents.kubeadm_config import cluster_documents
 from facts.kubernetes.nodes import Nodes
+from homelab.documents.document import Layer
 from homelab.documents.run_secrets import RunSecrets
 from homelab.site import derived
 from homelab.site.model import Machine
@@ -74,15 +77,22 @@ def finish_control_plane(run: Run, machine: Machine) -> None:
         on_failure=conditions.machine_sound(run.site, machine),
     )
     kubeadm.record_member(
-        name="Control planes: recorded", site=run.site.name, address=machine.address
+        name="Control planes: recorded",
+        site=run.site.name,
+        address=machine.address,
+        upload=not run.founding,  # the first control plane has just done it
     )
 
 
 def write_etcd_arguments(run: Run, machine: Machine) -> None:
     """Write the members with which this machine's etcd starts into kubeadm's configuration."""
+
+    def with_members() -> Layer:
+        found = layers.control_plane(run, machine, host.get_fact(etcd.InitialCluster))
+        return replace(found, check="")  # it reads kubelet's part, which this run has checked
+
     layer_operation.apply_when_known(
-        name=f"Control planes: {machine.name}, etcd's first members",
-        layer=lambda: layers.control_plane(run, machine, host.get_fact(etcd.InitialCluster)),
+        name=f"Control planes: {machine.name}, etcd's first members", layer=with_members
     )
 
 
