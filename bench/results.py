@@ -119,10 +119,11 @@ def _pairs(results: Results) -> list[str]:
 
 `./nox -s bench -- deploy --repeats {len(pairs)}`, in seconds. Each run begins on an idle computer,
 with new node containers that have the artefacts already. The pod network is `"bridge"`. The script
-waits for each API server before the next control plane joins; the deploy does not. The script has
-no preflight, hashes no program, checks no file before it installs it, and has one gate. All
-machines share the cores, so each check of the deploy counts five times. At times a new etcd member
-loses its first proposal and repeats it after 7 s, in the script and in the deploy.
+waits for each API server before the next control plane joins, and reloads systemd for each service;
+the deploy does neither. The script has no preflight, hashes no program, checks no file before it
+installs it, and has one gate. All machines share the cores, so each check of the deploy counts five
+times. At times a new etcd member loses its first proposal and repeats it after 7 s, in the script
+and in the deploy. Other guests of this computer's host change its speed, so single pairs differ much.
 
 The ratio above is the median of the pairs' ratios: {ratios}.
 """

@@ -6,7 +6,7 @@ import base64
 import io
 import shlex
 import tarfile
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Callable, Generator, Mapping, Sequence
 
 from pyinfra import host
 from pyinfra.api import StringCommand, operation
@@ -14,6 +14,7 @@ from pyinfra.api import StringCommand, operation
 from facts.layer import APPLIED, Layers, LayerState, differences
 from homelab import shell
 from homelab.documents.document import Document, Layer, Rewrite
+from homelab.documents.text import enable_unit, split_enabling
 from homelab.site.model import Machine
 from operations.run import Run
 from operations.step import step_script
@@ -34,11 +35,36 @@ def pack_documents(documents: tuple[Document, ...]) -> str:
 
 def apply_script(layer: Layer) -> str:
     """Shell that applies ``layer`` from :func:`pack_documents` on its standard input."""
-    check = layer.check and (
+    return step_script(*_install(layer, _check(layer)), *_activate(layer, layer.activate))
+
+
+def _check(layer: Layer) -> str:
+    return layer.check and (
         f"( {layer.check}\n) || {{ echo 'the checker refused the new files of {layer.name}' "
         ">&2; exit 1; }"
     )
-    return _install_script(layer, check, layer.activate)
+
+
+def place_script(layers: Sequence[Layer]) -> str:
+    """The first half of :func:`apply_script` for several layers: it checks all, installs all, and
+    enables their units. It writes no stamp, so the next run repeats it after a kill."""
+    units = [unit for layer in layers for unit in split_enabling(layer.activate)[0]]
+    return step_script(
+        *_install(_joined(layers), "\n".join(map(_check, layers))),
+        # Debian's update-rc.d would reload twice for each unit that also has an init script.
+        # https://systemd.io/ENVIRONMENT/
+        f"SYSTEMCTL_SKIP_SYSV=1 {enable_unit(' '.join(units))}",
+    )
+
+
+def activate_script(layer: Layer) -> str:
+    """The second half, for one layer of :func:`place_script`."""
+    return step_script("umask 022", *_activate(layer, split_enabling(layer.activate)[1]))
+
+
+def _joined(layers: Sequence[Layer]) -> Layer:
+    documents = tuple(document for layer in layers for document in layer.documents)
+    return Layer("joined", documents, absent=tuple(p for layer in layers for p in layer.absent))
 
 
 def rewrite_script(layer: Layer, state: LayerState) -> str:
@@ -51,10 +77,10 @@ def rewrite_script(layer: Layer, state: LayerState) -> str:
         f"{{ echo '{layer.name} has changed since the plan; run it again' >&2; exit 1; }}\n"
         "durable=1"  # no trial would restore a network file
     )
-    return _install_script(layer, check, rewrite.then)
+    return step_script(*_install(layer, check), *_activate(layer, rewrite.then))
 
 
-def _install_script(layer: Layer, before: str, after: str) -> str:
+def _install(layer: Layer, before: str) -> list[str]:
     lines = [
         "umask 077",
         "STAGE=$(mktemp -d /run/homelab-stage.XXXXXX); export STAGE",
@@ -68,20 +94,24 @@ def _install_script(layer: Layer, before: str, after: str) -> str:
     lines.append(shell.script("operations/layer_install.sh"))
     lines += [f"install_file {shlex.quote(document.path)}" for document in layer.documents]
     lines += [f"rm -rf -- {shlex.quote(path)}" for path in layer.absent]
-    if after:
-        lines.append(f"( {after}\n) 9>&- </dev/null")
+    return lines
+
+
+def _activate(layer: Layer, script: str) -> list[str]:
+    lines = [f"( {script}\n) 9>&- </dev/null"] if script else []
     stamp, record = f"{APPLIED}/{layer.name}", shlex.quote(layer.record)
     lines.append(f"mkdir -p {APPLIED}; printf %s {record} > {stamp}.new; mv -f {stamp}.new {stamp}")
-    return step_script(*lines)
+    return lines
 
 
 @operation()
 def apply_layer(
-    layer: Layer, known: LayerState | None = None
+    layer: Layer, known: LayerState | None = None, placed: bool = False
 ) -> Generator[StringCommand, None, None]:
     """Make the machine's files and services equal to ``layer``.
 
     ``known``: its state, if that need not be read again (``Run.never_applied``).
+    ``placed``: :func:`place_layers` has installed its files in this run.
 
     .. code:: python
 
@@ -93,7 +123,16 @@ def apply_layer(
         host.noop(f"{layer.name} is as declared")
         return
     host.log("; ".join(reasons[:4]) + ("; …" if len(reasons) > 4 else ""))
-    yield StringCommand(apply_script(layer), _stdin=pack_documents(layer.documents))
+    if placed:
+        yield StringCommand(activate_script(layer))
+    else:
+        yield StringCommand(apply_script(layer), _stdin=pack_documents(layer.documents))
+
+
+@operation()
+def place_layers(layers: Sequence[Layer]) -> Generator[StringCommand, None, None]:
+    """See :func:`place_script`. :func:`apply_layer` must follow for each layer."""
+    yield StringCommand(place_script(layers), _stdin=pack_documents(_joined(layers).documents))
 
 
 @operation()
@@ -119,4 +158,13 @@ def apply_when_known(layer: Callable[[], Layer]) -> Generator[StringCommand, Non
 def apply(name: str, run: Run, machine: Machine, layer: Layer) -> None:
     """Plan :func:`apply_layer`, if the layer differed at the start of the run."""
     if run.differs(machine, layer):
-        apply_layer(name=name, layer=layer, known=run.never_applied(machine, layer))
+        known, placed = run.never_applied(machine, layer), run.is_placed(machine, layer)
+        apply_layer(name=name, layer=layer, known=known, placed=placed)
+
+
+def place(name: str, run: Run, machine: Machine, layers: Sequence[Layer]) -> None:
+    """Plan :func:`place_layers` for those that were never applied. systemd then reads its units
+    once: a reload for each layer would take longer than all the rest of their activation."""
+    if new := [layer for layer in layers if run.never_applied(machine, layer)]:
+        run.placed[machine.name] = {layer.name for layer in new}
+        place_layers(name=name, layers=new)

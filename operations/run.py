@@ -56,6 +56,7 @@ class Run:
     decided: dict[object, DeployError | None] = field(default_factory=dict)  # by once()
     turns: dict[str, list[str]] = field(default_factory=dict)  # each machine's titles, by turn()
     rewritten: dict[str, list[Layer]] = field(default_factory=dict)  # by machine: not activated
+    placed: dict[str, set[str]] = field(default_factory=dict)  # by machine: see layer.place()
 
     @property
     def members(self) -> list[Machine]:
@@ -102,6 +103,10 @@ class Run:
             return False
         state = self.layers.get((machine.name, layer.name))
         return state is None or bool(differences(layer, state))
+
+    def is_placed(self, machine: Machine, layer: Layer) -> bool:
+        """Whether an earlier step installs the layer's files, and leaves only its activation."""
+        return layer.name in self.placed.get(machine.name, ())
 
     def never_applied(self, machine: Machine, layer: Layer) -> LayerState | None:
         """The state at the start of a layer without a record: no other step can apply it."""

@@ -17,7 +17,8 @@ def apply_balancer(run: Run, machine: Machine) -> None:
     if _differs(run, machine):
         for name, one in host.loop(_layers(run, machine).items()):
             if not run.rewrites(machine, one):
-                layer.apply_layer(name=name, layer=one, known=run.never_applied(machine, one))
+                known, placed = run.never_applied(machine, one), run.is_placed(machine, one)
+                layer.apply_layer(name=name, layer=one, known=known, placed=placed)
     if run.surveys[machine.name].stands_aside:  # a killed run may have left no change for a turn
         guard.come_back(name="Balancers: end the handover of an earlier run")
 

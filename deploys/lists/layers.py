@@ -44,6 +44,16 @@ def machine_layers(run: Run, machine: Machine, etcd_initial: str | None = None) 
     return [*found, _reader(run, machine, found)]
 
 
+def services(run: Run, machine: Machine) -> list[Layer]:
+    """The layers whose files a new node gets together, once it has its programs. Each starts a
+    service, and none needs another one to run for its checker."""
+    return [
+        *runtime.of_machine(run, machine),
+        *balancer.of_machine(run, machine),
+        *certificates.of_machine(run, machine),
+    ]
+
+
 def layers_to_read(run: Run, machine: Machine) -> list[Layer]:
     """For a deploy's one question: also what must be gone, of which the reader knows nothing."""
     return [*machine_layers(run, machine), *unattended.remains(run), *storage.remains(run, machine)]

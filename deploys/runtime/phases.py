@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from deploys.lists import layers
 from deploys.runtime import steps
 from deploys.upgrade import steps as upgrade
 from homelab.site import derived
 from homelab.site.model import Machine
+from operations import layer
 from operations.phase import phase
 from operations.run import Run
 
@@ -14,6 +16,9 @@ from operations.run import Run
 def install(run: Run, machine: Machine) -> None:
     if machine in derived.nodes(run.site):
         steps.install_artefacts(run, machine)
+        if run.phase(machine) != "ours":
+            services = layers.services(run, machine)
+            layer.place("Services: files of a new node", run, machine, services)
         steps.run_runtime(run, machine)
         steps.load_images(run, keep=bool(run.outdated))
         upgrade.pull_images(run)

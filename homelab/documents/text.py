@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Iterable, Mapping, Set
 from dataclasses import dataclass, field
@@ -76,6 +77,13 @@ def enable_unit(name: str) -> str:
     Without ``--no-reload`` systemd would read all units twice.
     """
     return f"systemctl --quiet enable --no-reload {name}\nsystemctl daemon-reload\n"
+
+
+def split_enabling(script: str) -> tuple[list[str], str]:
+    """The units that ``script`` enables by :func:`enable_unit`, and the script without that."""
+    before, after = map(re.escape, enable_unit("UNITS").split("UNITS"))
+    enabling = re.compile(f"^{before}(.+){after}", re.MULTILINE)
+    return " ".join(enabling.findall(script)).split(), enabling.sub("", script)
 
 
 class _Dumper(yaml.SafeDumper):

@@ -8,12 +8,15 @@ from pathlib import Path
 
 import pytest
 
+from deploys.lists import layers
+from facts.layer import APPLIED
 from facts.preflight.survey import SCRIPT
 from homelab.site import derived
 from operations.kubeadm import CONFIG
-from tests.plan import plans
+from tests.plan import answers, plans
 from tests.plan.cli import Ran
 from tests.plan.conftest import Shared
+from tests.unit.preflight.surveys import bare as survey_lines
 
 SITES = ("rack", "lab")
 
@@ -167,6 +170,19 @@ def test_a_new_cluster_is_uploaded_once_and_each_kubelet_is_checked_once(run):
         uploads = [c for c in commands if "upload-config kubeadm" in c]
         assert len(uploads) == (machine == "cp1"), machine
         assert len([c for c in commands if "--exit-on-lock-contention" in c]) == 1, machine
+
+
+def test_each_placed_layer_is_activated_later_and_without_a_reload(run):
+    site = plans.site("lab")
+    shared = answers._run(site, {m.name: survey_lines(site, m) for m in site.machines})
+    for machine in site.machines:
+        commands, wanted = run.executed[machine.name], layers.services(shared, machine)
+        placed = _last_index(commands, "SYSTEMCTL_SKIP_SYSV")
+        assert len(wanted) == (8 if machine in derived.control_planes(site) else 4)
+        for one in wanted:
+            activated = _last_index(commands, f"mv -f {APPLIED}/{one.name}.new")
+            assert activated > placed
+            assert "daemon-reload" not in commands[activated], one.name
 
 
 def test_each_step_runs_on_the_machines_that_the_site_declares(name: str, plan: Ran) -> None:

@@ -17,7 +17,8 @@ from hypothesis import strategies as st
 
 from facts.layer import FileState, Layers, LayerState, differences
 from homelab.documents.document import Document, Layer
-from operations.layer import apply_script, pack_documents
+from homelab.documents.text import enable_unit
+from operations.layer import activate_script, apply_script, pack_documents, place_script
 from tests.unit.operations.sandbox import Machine, Output
 
 PLAIN = Document("/etc/app/app.conf", "colour = blue\n")
@@ -251,3 +252,39 @@ def test_a_unit_must_be_enabled_and_run(machine: Machine, shown: str, stopped: l
     said = f"systemctl() {{ cat <<'END'\n{shown}END\n}}\n"
     lines = machine.does(said + Layers().command([wanted])).splitlines()
     assert Layers().process(lines)["app"].stopped_units == stopped
+
+
+def services(check="true"):
+    return [
+        Layer(name, (Document(f"/etc/{name}.conf", name),), check=test, activate=(
+            f"set -e\n{enable_unit(f'{name}.service')}systemctl restart {name}.service"
+        ))
+        for name, test in (("first", "grep -q first $STAGE/etc/first.conf"), ("second", check))
+    ]  # fmt: skip
+
+
+def place(machine, layers):
+    machine.program("systemctl", '#!/bin/sh\necho "$*" >> /run/asked')
+    documents = tuple(document for one in layers for document in one.documents)
+    return machine.sh(place_script(layers), stdin=pack_documents(documents))
+
+
+def test_placed_layers_need_one_reload_and_each_counts_only_after_its_activation(machine):
+    first, second = services()
+    assert place(machine, [first, second]).code == 0
+    machine.does(activate_script(first))
+    assert reasons_to_apply(machine, first) == []
+    assert reasons_to_apply(machine, second) == ["not activated yet"]
+    assert machine.read("/run/asked").splitlines() == [
+        "--quiet enable --no-reload first.service second.service",
+        "daemon-reload",
+        "restart first.service",
+    ]
+
+
+def test_no_layer_is_placed_if_a_checker_refuses_one(machine):
+    said = place(machine, services(check="false"))
+    assert said.code == 1
+    assert "the checker refused the new files of second" in said.err
+    assert not machine.path("/etc/first.conf").exists()
+    assert not machine.path("/run/asked").exists()
