@@ -113,8 +113,14 @@ def check_others(run: Run, machine: Machine, turns: Sequence[Machine]) -> None:
 
 def is_balancer(run: Run, machine: Machine) -> bool:
     """Whether HAProxy and keepalived run on the machine already."""
-    is_ready = run.phase(machine) == "ours" or run.surveys[machine.name].balances
-    return machine in derived.balancers(run.site) and is_ready
+    if machine not in derived.balancers(run.site):
+        return False
+    if run.phase(machine) == "ours":
+        return True
+    # A node has their files before they start, and keeps them when a reset stops them.
+    vip = run.layers.get((machine.name, "keepalived"))
+    is_off = derived.is_node(machine) and vip is not None and bool(vip.stopped_units)
+    return run.surveys[machine.name].balances and not is_off
 
 
 def _has_peers(run: Run, machine: Machine) -> bool:
