@@ -103,11 +103,19 @@ def learner(machine: str) -> Watch:
 
 MANIFESTS = "/etc/kubernetes/manifests"
 PKI = "/etc/kubernetes/pki"
+UNAPPLY = (
+    "cd /var/lib/homelab/applied && "
+    "rm -f runtime kubelet cni-bridge pod-routes haproxy keepalived serving renewal"
+)
 
 KILL_POINTS = [
     KillPoint("firewall-on-trial", starting("Host: firewall, kept after a new login"),
               undo="rm /var/lib/homelab/applied/firewall"),
     KillPoint("binaries", starting("Artefacts: binaries")),
+    # A reset keeps the layers, so these two points take their stamps.
+    KillPoint("files-being-placed", starting("Services: files of a new node"), undo=UNAPPLY),
+    KillPoint("placed-and-machine-dead", starting("Runtime: container runtime"), power="cp2",
+              undo=UNAPPLY),
     KillPoint("first-authority-written", wrote("cp1", f"{PKI}/ca.crt")),
     KillPoint("certificate-half-written", wrote("cp1", f"{PKI}/apiserver.crt"),
               tear=("cp1", f"{PKI}/apiserver.crt")),
