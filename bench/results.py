@@ -123,7 +123,7 @@ waits for each API server before the next control plane joins, and reloads syste
 the deploy does neither. The script has no preflight, hashes no program, checks no file before it
 installs it, and has one gate. All machines share the cores, so each check of the deploy counts five
 times. At times a new etcd member loses its first proposal and repeats it after 7 s, in the script
-and in the deploy. Other guests of this computer's host change its speed, so single pairs differ much.
+and in the deploy. The speed of this virtual computer varies, so single pairs differ much.
 
 The ratio above is the median of the pairs' ratios: {ratios}.
 """
