@@ -61,8 +61,10 @@ def keepalived(site: Site, machine: Machine, traits: Traits) -> Layer:
             Document(ON_STOP, unit(site, "vip", STOPPING)),
         ),
         # keepalived refuses a script that does not exist yet, or is in a folder like /tmp.
-        # That of Debian 13 (2.3.3) also refuses /bin, which is a symbolic link.
-        check=f"sed 's#{SCRIPT}#/usr/bin/true#' $STAGE{CONFIG} >$STAGE/keepalived.check"
+        # That of Debian 13 (2.3.3) also refuses /bin, which is a symbolic link, and a tracked
+        # file whose folder is missing, as it is before HAProxy's first start.
+        check=f'sed "s#{SCRIPT}#/usr/bin/true#; s#{STATE}#$STAGE/haproxy.down#" $STAGE{CONFIG}'
+        " >$STAGE/keepalived.check"
         " && keepalived -t -f $STAGE/keepalived.check",
         activate=ACTIVATE,
         units=("keepalived.service",),

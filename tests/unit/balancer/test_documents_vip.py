@@ -51,6 +51,14 @@ def test_keepalived_accepts_its_configuration(site: Site, machine: Machine, tmp_
     )
 
 
+def test_the_checker_needs_no_folder_that_haproxy_makes(tmp_path):
+    """Debian 13's keepalived refuses a tracked file in a missing folder; Debian 12's does not."""
+    layer = keepalived(lab(), lab().machines[0], BARE)
+    shell(f"keepalived() {{ :; }}\n{layer.check}", STAGE=str(stage(layer, tmp_path)))
+    tracked = re.findall(r'^ +file "(.*)"', (tmp_path / "keepalived.check").read_text(), re.M)
+    assert [Path(file).parent for file in tracked] == [tmp_path]
+
+
 def test_keepalived_refuses_a_misspelt_key(tmp_path: Path) -> None:
     """Proves that the checker finds errors."""
     tool("keepalived")
