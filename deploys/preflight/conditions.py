@@ -89,8 +89,11 @@ def cilium_kernel(view: View) -> Iterator[Problem]:
         old = _kernel(view) < need.version
         if old or need.option in lacks:
             what = "at least Linux {}.{}".format(*need.version) if old else f"CONFIG_{need.option}"
-            yield view.problem("kernel for Cilium", f"{value} needs {what}, but it runs {kernel}",
-                               "Remove that from kubernetes.cilium_values, or boot such a kernel "
+            cause, fix = value, "Remove that from kubernetes.cilium_values"
+            if need.option == "WIREGUARD" and view.site.kubernetes.wireguard:
+                cause, fix = "kubernetes.wireguard", "Set it to False"
+            yield view.problem("kernel for Cilium", f"{cause} needs {what}, but it runs {kernel}",
+                               f"{fix}, or boot such a kernel "
                                "(Debian 12 has 6.1, Debian 13 has 6.12).")
 
 

@@ -96,6 +96,14 @@ def test_cilium_values_and_the_kernel(values, kernel, lacks, says):
         assert problems(rack(), surveys) == []
 
 
+def test_a_kernel_without_wireguard_names_the_setting_that_was_written():
+    site = rack(kubernetes=rack().kubernetes.replace(wireguard=True))
+    surveys = {n: replace(s, kernel_lacks=["WIREGUARD"]) for n, s in sound(site).items()}
+    found = problems(site, surveys)[0]
+    assert found.value.startswith("kubernetes.wireguard needs CONFIG_WIREGUARD")
+    assert "cilium_values" not in found.fix
+
+
 def test_the_kernels_options_are_read(machine):
     release = Path("/proc/sys/kernel/osrelease").read_text().strip()
     config = "CONFIG_VXLAN=m\nCONFIG_BPF_SYSCALL=y\n# CONFIG_NETKIT is not set\n"
