@@ -1,0 +1,126 @@
+"""VMs in a lab of containers, for workers that need a kernel of their own.
+
+An emulated control plane is too slow for Cilium, so only the workers are VMs.
+"""
+
+import shlex
+import socket
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from threading import Event
+
+from homelab_tools.lab import debian, lifecycle, plan
+from homelab_tools.lab.paths import ssh_key
+from homelab_tools.lab.shell import run
+from homelab_tools.lab.vms import box, create_vms, time_server
+from homelab_tools.lab.vms.lifecycle import accelerator
+from tests.e2e.support.rig import OUTSIDE, OnMachineError, in_network
+from tests.e2e.support.waiting import Condition, wait_for
+
+ETH_P_ALL = 3  # linux/if_ether.h
+SO_RCVBUFFORCE = 33  # asm-generic/socket.h
+
+
+class Guest:
+    def __init__(self, machine):
+        self.machine, self.name, self.address = machine, machine.name, machine.address
+        self.tap, self.mac = machine.taps[0], machine.leg_macs[0]
+
+    def root(self, script, timeout=300):
+        options = ("StrictHostKeyChecking=no", "UserKnownHostsFile=/dev/null", "LogLevel=ERROR")
+        words = ["ssh", "-F/dev/null", f"-i{ssh_key()}", *(f"-o{one}" for one in options)]
+        words += [f"vagrant@{self.address}", f"sudo sh -ec {shlex.quote(script)}"]
+        done = subprocess.run(words, input=b"", capture_output=True, timeout=timeout, check=False)
+        if done.returncode:
+            raise OnMachineError(f"{self.name}: rc {done.returncode}: {done.stderr[-500:]}")
+        return done.stdout.decode(errors="replace")
+
+    def has_booted(self):
+        def unmet():
+            self.root("systemctl is-active multi-user.target", timeout=60)
+            return ""
+
+        return Condition(f"{self.name} has booted", unmet)
+
+    def save_logs(self, folder):
+        logs = self.root("journalctl -b; tail -n 300 /var/log/pods/*/*/*.log || :")
+        (folder / f"{self.name}.log").write_text(logs)
+
+    @contextmanager
+    def recording(self):
+        """Gives a list, which has all frames of the VM's cable at the end."""
+        frames, ended = [], Event()
+
+        def read(cable):
+            while True:
+                try:
+                    frames.append(cable.recv(1 << 17))
+                except TimeoutError:
+                    if ended.is_set():
+                        return
+
+        with (
+            socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as cable,
+            ThreadPoolExecutor(1) as pool,
+        ):
+            cable.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 1 << 26)
+            cable.bind((self.tap, ETH_P_ALL))
+            cable.settimeout(0.1)
+            reading = pool.submit(read, cable)
+            try:
+                yield frames
+            finally:
+                ended.set()
+                reading.result()
+
+
+@contextmanager
+def running(rig, count):
+    """Boots the workers w1, … with the lab's artefacts. The lab must have no workers."""
+    with in_network(OUTSIDE):
+        debian.install_needed(("qemu-system-x86", "qemu-utils"))
+        stack = lifecycle.stack("", None, rig.lab.settings)
+        bundle, bare = lifecycle.artefacts(stack, lifecycle.VM_BASE, box.PACKAGES)
+        image = box.box(bare, bundle).folder
+    guests, accel = [Guest(one) for one in plan.machines(1, count)[1:]], accelerator()
+    bridge = run(["ip", "-brief", "address", "show", "to", str(plan.GATEWAY)]).split()[0]
+    with ExitStack() as started:
+
+        def start(*words):
+            process = subprocess.Popen(words, stdin=subprocess.DEVNULL)
+            started.callback(process.wait)
+            started.callback(process.kill)
+
+        disks = Path(started.enter_context(TemporaryDirectory(dir="/var/tmp")))
+        time_server.start(rig.lab.paths)
+        started.callback(time_server.stop, rig.lab.paths)
+        start(
+            *("dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--pid-file="),
+            *("--port=0", "--leasefile-ro", f"--dhcp-range={plan.SUBNET[0]},static"),
+            f"--dhcp-option=option:ntp-server,{plan.GATEWAY}",
+            *(f"--dhcp-host={one.mac},{one.address},infinite" for one in guests),
+        )
+        for one in guests:
+            disk = disks / one.name
+            run(["qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", image / box.DISK, disk])
+            run(["ip", "tuntap", "add", one.tap, "mode", "tap"])
+            started.callback(run, ["ip", "link", "delete", one.tap])
+            run(["ip", "link", "set", one.tap, "master", bridge, "up"])
+            start(
+                *("qemu-system-x86_64", "-nodefaults", "-display", "none", "-accel", accel),
+                *("-cpu", "max", "-m", str(create_vms.MEMORY_MIB), "-device", "virtio-rng-pci"),
+                *("-kernel", image / box.KERNEL, "-initrd", image / box.INITRD),
+                *("-append", create_vms.command_line(accel, one.machine)),
+                *("-serial", f"file:{rig.folder}/{one.name}.console"),
+                *("-drive", f"if=virtio,format=qcow2,cache=unsafe,file={disk}"),
+                *("-netdev", f"tap,id=lan,ifname={one.tap},script=no,downscript=no"),
+                *("-device", f"virtio-net-pci,netdev=lan,mac={one.mac},{create_vms.NIC}"),
+            )
+        wait_for([one.has_booted() for one in guests], create_vms.SSH_PATIENCE)
+        for one in guests:
+            one.root(f"echo nameserver {plan.GATEWAY} >/etc/resolv.conf")
+            started.callback(one.save_logs, rig.folder)
+        yield guests
