@@ -19,6 +19,9 @@ if TYPE_CHECKING:
 DAMAGED = 1 / 10_000
 DROPPED = 1 / 200
 ENOUGH = 1_000  # packets; fewer are not representative
+# Each leg drops some frames while the machine boots (about ten in the lab). On a quiet leg they
+# alone are above the limit.
+DROPPED_AT_BOOT = 30
 
 
 def leg_findings(bond: Bond, leg: Leg, nic: Nic | None) -> Iterator[Finding]:
@@ -114,7 +117,7 @@ def _losses(where: str, name: str, port: str, way: str, counters: Counters) -> I
             f"try another cable, then another port than {port}; `ethtool -S {name}` shows the "
             "kind of errors",
         )
-    if dropped > total * DROPPED:
+    if dropped > max(total * DROPPED, DROPPED_AT_BOOT):
         yield Finding(
             where,
             f"dropped {dropped} of {total} packets {way} ({dropped / total:.2%})",

@@ -228,6 +228,14 @@ def test_dropped_packets_cause_a_note() -> None:
     assert found(with_leg(reading, 0, link=fresh), site()) == []
 
 
+@pytest.mark.parametrize(("packets", "dropped", "notes"), [(1719, 9, 0), (4000, 40, 1)])
+def test_the_drops_of_a_boot_cause_no_note_on_a_quiet_leg(packets, dropped, notes):
+    reading = read("three-legs")
+    link = leg(reading, 0).link
+    quiet = replace(link, received=replace(link.received, packets=packets, dropped=dropped))
+    assert len(found(with_leg(reading, 0, link=quiet), site())) == notes
+
+
 def test_a_foreign_or_unread_network_has_no_findings() -> None:
     of = site()
     foreign = machine(of).replace(network="foreign")
