@@ -8,7 +8,7 @@ from tests.e2e.support.waiting import Condition, wait_for
 from tests.vms.twin import MACHINE
 
 BOOT_ID = "cat /proc/sys/kernel/random/boot_id"
-REBOOT_S = 900  # with a slow clock, a shutdown alone takes minutes
+REBOOT_S = 900  # a unit of the boot waits for the API server, which is slow if emulated
 
 
 def reboot(rig: Rig) -> None:

@@ -19,8 +19,8 @@ if TYPE_CHECKING:
 DAMAGED = 1 / 10_000
 DROPPED = 1 / 200
 ENOUGH = 1_000  # packets; fewer are not representative
-# Each leg drops some frames while the machine boots (about ten in the lab). On a quiet leg they
-# alone are above the limit.
+# Each leg drops some frames while the machine boots (about ten in the lab). On a quiet leg,
+# these are enough to exceed the share DROPPED.
 DROPPED_AT_BOOT = 30
 
 
