@@ -94,6 +94,25 @@ def announce_learner(
     yield StringCommand(announce_script(machine, address, others))
 
 
+def remove_learners_script(addresses: Sequence[str], members: Sequence[str]) -> str:
+    """Shell that removes the learners at ``addresses``, and never a voter."""
+    peers = " ".join(f"https://{address}:2380" for address in addresses)
+    return step_script(
+        f"members=$({etcdctl(members)} member list)",  # not in a pipe, which would hide its failure
+        f"ids=$(echo \"$members\" | awk -F', ' -v peers=' {peers} ' "
+        '\'index(peers, " " $4 " ") && $6 == "true" {print $1}\')',
+        f'for id in $ids; do {etcdctl(members)} member remove "$id"; done',
+    )
+
+
+@operation()
+def remove_learners(
+    addresses: Sequence[str], members: Sequence[str]
+) -> Generator[StringCommand, None, None]:
+    """See :func:`remove_learners_script`."""
+    yield StringCommand(remove_learners_script(addresses, members))
+
+
 class InitialCluster(FactBase[str]):
     """``initial-cluster`` of this machine's first etcd start; "" on the first control plane.
 

@@ -55,6 +55,7 @@ class Run:
     authorities: str = ""  # "new": not those of the backup
     decided: dict[object, DeployError | None] = field(default_factory=dict)  # by once()
     turns: dict[str, list[str]] = field(default_factory=dict)  # each machine's titles, by turn()
+    joining: list[Machine] = field(default_factory=list)  # control planes that this run joins
     rewritten: dict[str, list[Layer]] = field(default_factory=dict)  # by machine: not activated
     placed: dict[str, set[str]] = field(default_factory=dict)  # by machine: see layer.place()
 

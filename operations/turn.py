@@ -16,7 +16,7 @@ from contextlib import contextmanager
 
 from homelab.site import derived
 from homelab.site.model import Machine, Site
-from operations import ceph, conditions, drain, gate, guard, health_check
+from operations import ceph, conditions, drain, etcd, gate, guard, health_check
 from operations.condition import Condition
 from operations.run import Run
 
@@ -58,6 +58,12 @@ def turn(
     if is_member and (evict or cuts):
         ceph.guard(site, machine, speaker, title)
     if is_member and _has_peers(run, machine):
+        if run.joining:  # the guard refuses a learner, and the join that promotes it comes later
+            etcd.remove_learners(
+                name=f"{title}: {machine.name} removes etcd's learner of an earlier run, if any",
+                addresses=[plane.address for plane in run.joining],
+                members=[machine.address, *other_members(run, machine)],
+            )
         guard.give_leadership_away(
             name=f"{title}: {machine.name} hands over VIP and leadership",
             address=machine.address,

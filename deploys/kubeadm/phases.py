@@ -16,6 +16,7 @@ from operations.turn import check_others
 @phase("Checks")
 def check(run: Run, machine: Machine) -> None:
     first_control_plane.refuse_second_cluster(run)
+    run.joining = join.joining_planes(run)
 
 
 @phase("Changed settings")

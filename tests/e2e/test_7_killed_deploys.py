@@ -11,9 +11,10 @@ import pytest
 
 from homelab_tools.lab.create_containers import wait_for_ssh
 from operations import step
+from operations.etcd import etcdctl
 from operations.wipe import WIPE
 from tests.e2e.support.health import wait_until_healthy
-from tests.e2e.support.kill_points import KILL_POINTS, KillPoint, starting
+from tests.e2e.support.kill_points import KILL_POINTS, KillPoint, learner, starting
 from tests.e2e.support.pyinfra import CLUSTER, Running, changes, deploy, predict, reset
 from tests.e2e.support.rig import Rig
 
@@ -80,4 +81,18 @@ def test_a_first_deploy_ends_with_two_etcd_members_and_the_next_has_a_change(rig
     run = deploy(rig, "finish-with-a-turn")
     assert run.returncode == 0, run.output[-5000:]
     assert "Rolling: cp1, gate" in run.output
+    wait_until_healthy(rig)
+
+
+@pytest.mark.usefixtures("then_clean")
+def test_a_deploy_leaves_a_learner_and_the_next_has_a_change(rig):
+    first, _, third = rig.control_planes
+    run = reset(rig, "reset-third", "--data", f"machine={third}")
+    assert run.returncode == 0, run.output[-3000:]
+    test_a_deploy_is_killed(rig, KillPoint("third-is-a-learner", learner(third)))
+    assert "unstarted" in rig.root(first, f"{etcdctl(['127.0.0.1'])} member list")
+    rig.root(first, "rm /var/lib/homelab/applied/kubelet")
+    run = deploy(rig, "finish-after-a-learner")
+    assert run.returncode == 0, run.output[-5000:]
+    assert f"Rolling: {first}, gate" in run.output
     wait_until_healthy(rig)

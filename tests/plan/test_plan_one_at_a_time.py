@@ -57,6 +57,27 @@ def test_a_machine_that_an_earlier_run_has_broken_stops_the_next_one(tmp_path: P
     )
 
 
+@pytest.mark.parametrize("changed", ["cp1", "w1"])
+def test_a_learner_is_removed_only_for_the_turn_of_a_control_plane(tmp_path, changed):
+    """Otherwise it keeps what it has copied: a slow one would never get in sync."""
+    found = answers.declared(plans.site("lab"))
+    found["cp3"][0] = (answers.SURVEY, found["cp3"][0][1].replace('"member"', '"joining"'))
+    found[changed] = [
+        (part, re.sub(rf"(R {APPLIED}/kubelet) \w+", r"\1 another", str(said)))
+        for part, said in found[changed]
+    ]
+    ran = plans.plan("lab", tmp_path, found)
+    assert ran.code == 0, ran.err
+    for_the_turn = [
+        ("Rolling: cp1 removes etcd's learner of an earlier run, if any", ["cp1"]),
+        ("Rolling: cp1 hands over VIP and leadership", ["cp1"]),
+    ]
+    assert [one for one in ran.changes if re.search("learner|hands over", one[0])] == [
+        *for_the_turn * (changed == "cp1"),
+        ("Control planes: cp3, etcd learner announced", ["cp3"]),
+    ]
+
+
 def test_keepalived_is_started_if_a_failed_run_left_it_stopped(tmp_path: Path) -> None:
     """A run that stops in the middle of a rolling change leaves keepalived stopped on one
     machine."""

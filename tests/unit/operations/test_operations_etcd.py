@@ -8,7 +8,14 @@ import pytest
 
 from deploys.kubeadm.operations import give_away_script, remove_member_script
 from facts.preflight.survey import CLAIM
-from operations.etcd import INITIAL, InitialCluster, all_sound, etcdctl, promote_script
+from operations.etcd import (
+    INITIAL,
+    InitialCluster,
+    all_sound,
+    etcdctl,
+    promote_script,
+    remove_learners_script,
+)
 from operations.guard import leave_script
 from operations.step import step_script
 from tests.unit.operations.etcd_cluster import DATA, EtcdCluster
@@ -245,6 +252,26 @@ def test_no_member_is_interrupted_while_another_is_dead_or_a_learner(
     said = leave(three_voters, first.address)
     assert said.code == 1
     assert "nothing was interrupted" in said.err
+
+
+@pytest.mark.parametrize("has_started", [False, True])
+def test_a_learner_makes_way_for_a_turn_and_joins_afterwards(pair, has_started):
+    first, second = pair.machines
+    pair.announce(second)
+    if has_started:
+        pair.start(second)
+        wait_until(lambda: second.sh(f"test -d {DATA}/member").code == 0, "it has data")
+    first.does(remove_learners_script(["10.99.0.1", "10.99.0.99"], [first.address]))
+    assert leave(pair, first.address, first).code == 1
+
+    first.does(remove_learners_script(["10.99.0.99", second.address], [first.address]))
+    assert leave(pair, first.address, first).code == 0
+
+    if has_started:
+        pair.stop(second)
+    join(pair, second)
+    first.does(remove_learners_script([second.address], [first.address]))
+    assert set(pair.members()) == {first.address, second.address}
 
 
 def test_a_join_waits_until_all_other_members_are_healthy(three_voters: EtcdCluster) -> None:
