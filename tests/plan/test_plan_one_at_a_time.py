@@ -59,7 +59,7 @@ def test_a_machine_that_an_earlier_run_has_broken_stops_the_next_one(tmp_path: P
 
 @pytest.mark.parametrize("changed", ["cp1", "w1"])
 def test_a_learner_is_removed_only_for_the_turn_of_a_control_plane(tmp_path, changed):
-    """Otherwise it keeps what it has copied: a slow one would never get in sync."""
+    """A removed learner must copy all data again, so a slow one might never get in sync."""
     found = answers.declared(plans.site("lab"))
     found["cp3"][0] = (answers.SURVEY, found["cp3"][0][1].replace('"member"', '"joining"'))
     found[changed] = [
