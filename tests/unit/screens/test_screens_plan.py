@@ -4,6 +4,7 @@ import io
 import re
 from types import SimpleNamespace
 
+import pytest
 from click.testing import CliRunner
 
 from deploys.backup.volumes.choice import KEYS
@@ -14,6 +15,7 @@ from homelab_tools.screens.messages import SUBJECTS
 from homelab_tools.screens.plan import MachinePlan, Step, step_of
 from homelab_tools.screens.plan_text import show_plan, show_summary
 from homelab_tools.screens.terminal import Terminal
+from tests.unit.documents.document_sites import lab
 
 SOURCE = "\n".join(file.read_text() for file in SUBJECTS.rglob("*.py"))
 
@@ -51,6 +53,21 @@ def test_every_turn_is_described_and_every_described_step_exists():
     names = [*table.OF_MEMBERS, *table.LASTING, *(turn.stage for turn in table.TURNS.values())]
     source = SOURCE.replace("Pod network: {title}", "Pod network: Cilium")
     assert [name for name in names if name not in source] == []
+
+
+@pytest.mark.parametrize("joining", ["", "cp3"])
+def test_a_turn_with_two_voters_says_that_the_api_may_be_down(joining):
+    site = lab()
+    run = SimpleNamespace(
+        site=site,
+        phase=lambda machine: "ours-unfinished" if machine.name == joining else "ours",
+        members=[machine for machine in site.machines if machine.name != joining],
+        turns={"cp1": ["Rolling"]},
+        clock=SimpleNamespace(stages={}),
+    )
+    (found,) = table.interruptions(run, site.machines[0], [])
+    assert ("the API may be down" in found.what) == bool(joining)
+    assert bool(found.gaps_s) != bool(joining)  # the lab's figures are those of three voters
 
 
 def test_every_named_experiment_has_figures():
