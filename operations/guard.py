@@ -30,22 +30,27 @@ STOP_SERVING = (
 # Longer than a gate. An upgrade may take longer. If the VIP then comes back, this does no harm:
 # HAProxy uses the other API servers.
 ALONE_S = 900
+# A busy member may miss one question, and a refusal ends a run that has many turns.
+PATIENCE_S = 60
 
 
-def leave_script(address: str, others: Sequence[str]) -> str:
+def leave_script(address: str, others: Sequence[str], patience_s: int = 0) -> str:
     """Shell that hands over leadership and VIP, if all other etcd members are healthy and vote.
 
     It checks every member on etcd's list, also those that this run does not know. This machine's
     own member may be unhealthy: then the interruption costs no vote, and may repair the member.
+    For ``patience_s`` it asks again before it refuses.
     """
     ctl = etcdctl([address, *others])
     own = etcdctl([address])
     return step_script(
-        f"reason=$( {all_sound([address, *others], [address])}\n) || {{",
+        f"end=$(($(date +%s) + {patience_s}))",
+        f"until reason=$( {all_sound([address, *others], [address])}\n); do",
+        '  if [ "$(date +%s)" -lt "$end" ]; then sleep 2; continue; fi',
         "  echo 'not every etcd member is healthy and votes, so nothing was interrupted:' "
         '"$reason. For details run: etcdctl endpoint health --cluster" >&2',
         "  exit 1",
-        "}",
+        "done",
         f"if {is_leader(own)}; then",
         f"  next=$({next_leader(ctl, address)})",
         f'  [ -z "$next" ] || {own} move-leader "$next"',
@@ -88,7 +93,7 @@ def give_leadership_away(
     address: str, others: Sequence[str]
 ) -> Generator[StringCommand, None, None]:
     """Hand over VIP and leadership before a disruptive step; :func:`come_back` follows the step."""
-    yield StringCommand(leave_script(address, others))
+    yield StringCommand(leave_script(address, others, PATIENCE_S))
 
 
 @operation()

@@ -16,7 +16,7 @@ from operations.etcd import (
     promote_script,
     remove_learners_script,
 )
-from operations.guard import leave_script
+from operations.guard import PATIENCE_S, leave_script
 from operations.step import step_script
 from tests.unit.operations.etcd_cluster import DATA, EtcdCluster
 from tests.unit.operations.sandbox import Machine, Output, Sandbox, wait_until
@@ -252,6 +252,31 @@ def test_no_member_is_interrupted_while_another_is_dead_or_a_learner(
     said = leave(three_voters, first.address)
     assert said.code == 1
     assert "nothing was interrupted" in said.err
+
+
+# The second member stands still until it has missed one question.
+BUSY = """#!/bin/sh
+/usr/bin/etcdctl "$@" && exit
+case "$*" in *"endpoint health") echo missed >>/missed; kill -CONT {pid} ;; esac
+exit 1
+"""
+
+
+def test_the_guard_waits_for_a_busy_member_and_refuses_a_dead_one(three_voters):
+    first, second, _ = three_voters.machines
+    assert leave(three_voters, second.address).code == 0
+    others = [m.address for m in three_voters.machines[1:]]
+    pid = second.read("/run/etcd.pid").strip()
+    first.program("etcdctl", BUSY.format(pid=pid))
+    second.does(f"kill -STOP {pid}")
+    assert first.sh(leave_script(first.address, others, PATIENCE_S)).code == 0
+    assert first.read("/missed")
+
+    first.does("rm /missed")
+    three_voters.stop(second)
+    said = first.sh(leave_script(first.address, others, 1))
+    assert said.code == 1
+    assert "https://10.99.0.12:2379 is unhealthy" in said.err
 
 
 @pytest.mark.parametrize("has_started", [False, True])
