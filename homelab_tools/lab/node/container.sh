@@ -25,3 +25,8 @@ rm -f /etc/hosts /etc/resolv.conf
 # Not in /etc, where drift would report it.
 mkdir -p /usr/lib/systemd/system/ssh.service.d
 printf '[Service]\nSlice=user.slice\n' >/usr/lib/systemd/system/ssh.service.d/lab.conf
+
+# Timers may be late, so that they share interrupts. All programs inherit this, those in pods too.
+# The short sleeps of Go programs otherwise cost five machines half a core of a slow VM.
+mkdir -p /usr/lib/systemd/system.conf.d
+printf '[Manager]\nTimerSlackNSec=4ms\n' >/usr/lib/systemd/system.conf.d/lab.conf
