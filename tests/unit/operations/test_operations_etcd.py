@@ -16,7 +16,7 @@ from operations.etcd import (
     promote_script,
     remove_learners_script,
 )
-from operations.guard import PATIENCE_S, leave_script
+from operations.guard import give_leadership_away, leave_script
 from operations.step import step_script
 from tests.unit.operations.etcd_cluster import DATA, EtcdCluster
 from tests.unit.operations.sandbox import Machine, Output, Sandbox, wait_until
@@ -269,10 +269,10 @@ def test_the_guard_waits_for_a_busy_member_and_refuses_a_dead_one(three_voters):
     pid = second.read("/run/etcd.pid").strip()
     first.program("etcdctl", BUSY.format(pid=pid))
     second.does(f"kill -STOP {pid}")
-    assert first.sh(leave_script(first.address, others, PATIENCE_S)).code == 0
+    (of_a_turn,) = give_leadership_away._inner(first.address, others)
+    assert first.sh(of_a_turn.get_raw_value()).code == 0
     assert first.read("/missed")
 
-    first.does("rm /missed")
     three_voters.stop(second)
     said = first.sh(leave_script(first.address, others, 1))
     assert said.code == 1
