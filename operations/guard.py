@@ -34,12 +34,14 @@ ALONE_S = 900
 PATIENCE_S = 60
 
 
-def leave_script(address: str, others: Sequence[str], patience_s: int = 0) -> str:
+def leave_script(
+    address: str, others: Sequence[str], patience_s: int = 0, *, keep_vip: bool = False
+) -> str:
     """Shell that hands over leadership and VIP, if all other etcd members are healthy and vote.
 
     It checks every member on etcd's list, also those that this run does not know. This machine's
     own member may be unhealthy: then the interruption costs no vote, and may repair the member.
-    For ``patience_s`` it asks again before it refuses.
+    For ``patience_s`` it asks again before it refuses. ``keep_vip``: as for :func:`stop_serving`.
     """
     ctl = etcdctl([address, *others])
     own = etcdctl([address])
@@ -55,21 +57,26 @@ def leave_script(address: str, others: Sequence[str], patience_s: int = 0) -> st
         f"  next=$({next_leader(ctl, address)})",
         f'  [ -z "$next" ] || {own} move-leader "$next"',
         "fi",
-        *stop_serving(),
+        *stop_serving(keep_vip=keep_vip),
     )
 
 
-def stop_serving() -> list[str]:
+def stop_serving(*, keep_vip: bool = False) -> list[str]:
     """Shell that hands over the VIP and the clients of this machine's API server. If this run dies,
-    a timer on the machine does the same as :func:`serve_again`."""
+    a timer on the machine does the same as :func:`serve_again`.
+
+    ``keep_vip`` is for a step that leaves HAProxy and the network alone. A move of the VIP cuts the
+    connections of all clients and visitors, and they all connect again at the same time.
+    """
+    # when it stops, it sends priority 0: another machine takes the VIP within 100 ms
+    resign = [] if keep_vip else ["  systemctl stop keepalived"]
     return [
         f"if {IS_BALANCER}; then",
         f"  {DISARM}",
         # IS_BALANCER again: by then a reset may have disabled keepalived
         f"  systemd-run --quiet --collect --unit={TIMER} --on-active={ALONE_S} "
         f"sh -c {quote(f'{SERVE}; {IS_BALANCER} && systemctl start keepalived')}",
-        # when it stops, it sends priority 0: another machine takes the VIP within 100 ms
-        "  systemctl stop keepalived",
+        *resign,
         # The others ask several times a second, and close the connections of its clients. These
         # connect again at once. Otherwise they would wait until the others notice the interruption.
         f"  {STOP_SERVING}",

@@ -50,6 +50,7 @@ def renewal_script(site: Site, machine: Machine) -> str:
         *conditions.static_pods(site),
     ]
     turn = maintenance_turn(machine, "is being changed; the next try is tomorrow")
+    leave = guard.leave_script(machine.address, others, keep_vip=True)
     renew = shell.script(
         "deploys/certificates/programs/renew.sh",
         days=DAYS,
@@ -59,9 +60,7 @@ def renewal_script(site: Site, machine: Machine) -> str:
         config=CONFIG,
         remember=manifests.remember_manifests(),
         before=manifests.BEFORE,
-        leave=f"{_others_work(others)}\n{guard.leave_script(machine.address, others)}"
-        if others
-        else ":",
+        leave=f"{_others_work(others)}\n{leave}" if others else ":",
         gate=gate.wait_script(f"{machine.name} is back", wanted, site.timings.gate_s),
         back=step_script(*guard.serve_again()),
     )

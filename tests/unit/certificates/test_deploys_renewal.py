@@ -133,6 +133,17 @@ def test_a_machine_serves_again_if_kubeadm_fails(tmp_path: Path) -> None:
     assert " delete lease " in (tmp_path / "kubectl.calls").read_text().splitlines()[-1]
 
 
+def test_a_renewal_hands_over_the_clients_of_its_api_server_but_not_the_vip(tmp_path):
+    calls, haproxy = 'echo "$*" >>$0.calls', "cat >>$0.calls; yes api,cp,UP | head -n 4"
+    member = "echo 2, started, cp2, https://192.168.0.12:2380, https://192.168.0.12:2379, false"
+    programs(tmp_path, kubectl=":", etcdctl=member, curl="printf 200", kubeadm="exit 3")
+    programs(tmp_path, systemctl=calls, socat=haproxy, **{"systemd-run": ":"})
+    done = run(tmp_path, 59)
+    assert done.returncode == 1
+    assert "disable server self-alive/self" in (tmp_path / "socat.calls").read_text()
+    assert "stop keepalived" not in (tmp_path / "systemctl.calls").read_text()
+
+
 def test_etcd_is_defragmented_if_most_of_its_file_is_empty(sandbox: Sandbox) -> None:
     """With a limit of 1 MB instead of 256 MiB."""
     etcd = EtcdCluster(sandbox, 1)
