@@ -23,6 +23,7 @@ HEADLINE = ("vip", "reads", "writes", "service", "dns", "ingress")
 MAIN = ("vip-holder-off", "leader-off", "worker-off", "haproxy-dead", "api-server-hangs",
         "planned-move")  # fmt: skip
 WIDTH = len(HEADLINE)  # so many figures fit a screen
+ONE_DMZ = "†"
 
 
 @dataclass(frozen=True)
@@ -39,6 +40,7 @@ class Fault:
     measured: str = field(default_factory=lambda: datetime.date.today().isoformat())
     picture: bool = False  # whether there is a timeline
     cpu: str = field(default_factory=lambda: str(describe_machine()["cpu"]))
+    dmz: str = ""  # the machine that the router forwards to, unless that is the VIP
 
 
 @dataclass(frozen=True)
@@ -77,7 +79,8 @@ def as_json(results: Results) -> str:
 def rows(text: str) -> dict[str, Fault]:
     """Parse the faults of an earlier session's JSON; by name, in the same order."""
     stored = json.loads(text)
-    of_file = {"cpu": stored["machine"]["cpu"]}  # the rows of 33e5448 name none
+    # the rows of 33e5448 name neither
+    of_file = {"cpu": stored["machine"]["cpu"], "dmz": stored["settings"].get("dmz", "")}
     return {fault["name"]: Fault(**of_file | fault) for fault in stored["faults"]}
 
 
@@ -117,7 +120,7 @@ def _overview(results: Results, pictures: str) -> list[str]:
         f"([method](../tests.md#figures)). A bold median is above the target: {missed} of "
         f"{len(results.faults)} faults miss one. This table has them and the main faults.",
         "",
-        *_dmz(str(results.settings.get("dmz", ""))),
+        *_dmz(results.faults),
         *_head("fault", "runs", *HEADLINE, "processor"),
     ]
     shown = [one for one in results.faults if one.name in MAIN or missed_aims(one)]
@@ -127,12 +130,13 @@ def _overview(results: Results, pictures: str) -> list[str]:
     return [*lines, ""]
 
 
-def _dmz(machine: str) -> list[str]:
+def _dmz(faults: Sequence[Fault]) -> list[str]:
+    machines = " or ".join(sorted({f"`{fault.dmz}`" for fault in faults if fault.dmz}))
     note = (
-        f"Here the router forwards to the machine `{machine}`, so ingress is down while that is. "
-        "With the VIP as DMZ host, [it is not](faults-bridge.md)."
+        f"{ONE_DMZ} The router forwards to the machine {machines}, so ingress is down while that "
+        "is. In the other rows it forwards to the VIP."
     )
-    return [note, ""] if machine else []
+    return [note, ""] if machines else []
 
 
 def _table(results: Results, figures: Sequence[str], pictures: str) -> list[str]:
@@ -182,6 +186,8 @@ def _cell(fault: Fault, figure: str, short: bool = False) -> str:
         text = f"{seen.median:.2f} / {seen.most:.2f}"
     if figure in missed_aims(fault):
         text = f"**{text}**"
+    if figure == "ingress" and fault.dmz:
+        text += f" {ONE_DMZ}"
     aim = fault.aims.get(figure)
     if short or aim is None:
         return text

@@ -59,7 +59,8 @@ class Report:
     ) -> None:
         """Adds a run of any measurement, with its timeline if there is one."""
         if name not in self.anew:
-            self.rows[name] = Row(name, title, aims, picture=bool(picture))
+            dmz = str(self.settings.get("dmz", ""))
+            self.rows[name] = Row(name, title, aims, picture=bool(picture), dmz=dmz)
             self.anew.add(name)
         self.rows[name].runs.append(figures)
         if picture:

@@ -43,6 +43,18 @@ def test_a_median_above_its_target_is_marked() -> None:
     assert missed_aims(KILLED) == {"writes": 2.1}
 
 
+def test_a_row_keeps_its_dmz_host_when_others_are_measured_with_the_vip():
+    stored = json.loads(
+        as_json(Results("", {"dmz": "cp1"}, [Fault("a", "a", {}, [{"ingress": 9}])]))
+    )
+    del stored["faults"][0]["dmz"]
+    both = [*rows(json.dumps(stored)).values(), Fault("b", "b", {}, [{"ingress": 1}])]
+    page = as_markdown(from_json(as_json(Results("", {}, both))), COLUMNS)
+    assert "| 9.00 † |" in page
+    assert "| 1.00 |" in page
+    assert "† The router forwards to the machine `cp1`" in page
+
+
 def test_the_interval_of_the_probe_does_not_count_as_an_outage() -> None:
     assert missed_aims(UNSEEN) == {}
 
