@@ -101,7 +101,10 @@ def parse(output: list[str]) -> Rbac:
 def _from_git(applications: Iterable[Mapping[str, Any]]) -> Iterator[str]:
     for application in applications:
         for one in (application.get("status") or {}).get("resources") or ():
-            if not one.get("requiresPruning"):
+            # A copy with Argo CD's annotation is listed without a status. If Git can't be read, all
+            # are "Unknown" and seem to need pruning: CompareAppState in its controller/state.go.
+            state = one.get("status")
+            if state == "Unknown" or (state and not one.get("requiresPruning")):
                 yield "/".join(filter(None, (one["kind"], one.get("namespace"), one["name"])))
 
 

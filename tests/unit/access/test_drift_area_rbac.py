@@ -175,7 +175,8 @@ def test_what_argo_cd_owns_is_declared() -> None:
         at = lines.index(f"@@ask {item.pop('list')}") + 1
         answer = json.loads(lines[at])
         lines[at] = json.dumps({**answer, "items": [*answer["items"], item]})
-    owned = [{"kind": "ClusterRole", "name": "x"}, {"kind": "ClusterRoleBinding", "name": "me"}]
+    copies = [{"kind": "ClusterRole", "name": "x"}, {"kind": "ClusterRoleBinding", "name": "me"}]
+    owned = [{**one, "status": "Synced"} for one in copies]
 
     def rules(*resources: dict[str, Any], platform: Platform | None = None) -> list[str]:
         at = lines.index("@@ask applications")
@@ -187,5 +188,8 @@ def test_what_argo_cd_owns_is_declared() -> None:
 
     assert rules(*owned) == ["rbac.cluster-admin", "rbac.wildcard"]
     assert rules(*owned, platform=Platform()) == []
-    pruned = [{**one, "requiresPruning": True} for one in owned]
+    pruned = [{**one, "status": "OutOfSync", "requiresPruning": True} for one in owned]
     assert rules(*pruned, platform=Platform()) == ["rbac.cluster-admin", "rbac.wildcard"]
+    assert rules(*copies, platform=Platform()) == ["rbac.cluster-admin", "rbac.wildcard"]
+    without_git = [{**one, "status": "Unknown"} for one in pruned]
+    assert rules(*without_git, platform=Platform()) == []
