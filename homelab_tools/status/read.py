@@ -126,5 +126,6 @@ def _applications(output: list[str]) -> dict[str, str]:
     for item in answers(output)["all"].json()["items"]:
         status = item.get("status", {})
         words = {status.get(part, {}).get("status") or "Unknown" for part in ("health", "sync")}
-        found[item["metadata"]["name"]] = " ".join(sorted(words - {"Healthy", "Synced"}))
+        good = {"Healthy", "Synced", "Suspended"}  # the last: stopped on purpose, such as a VM
+        found[item["metadata"]["name"]] = " ".join(sorted(words - good))
     return found

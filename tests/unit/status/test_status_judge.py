@@ -144,6 +144,8 @@ def test_applications_as_they_leave_the_machine():
     state = {"health": {"status": "Degraded"}, "sync": {"status": "Synced"}}
     output = said(all=listed("Application", status=state))
     assert ASKED["applications"][1](output) == {"Application": "Degraded"}
+    output = said(all=listed("Application", status=state | {"health": {"status": "Suspended"}}))
+    assert ASKED["applications"][1](output) == {"Application": ""}
     output = said(
         deployments=listed("Deployment", spec={"replicas": 0}, status={}),
         statefulsets=listed("StatefulSet", spec={"replicas": 3}, status={"readyReplicas": 2}),
