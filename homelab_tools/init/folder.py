@@ -26,6 +26,7 @@ IGNORED = """\
 .lab/
 restic*.env
 admin.conf
+friend.conf
 kubeconfig
 age.txt
 argo-cd-password
