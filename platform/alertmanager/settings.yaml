@@ -11,7 +11,7 @@ receivers:
   - name: me
     webhook_configs:
       - url_file: /etc/receiver/secret
-        max_alerts: 8  # ntfy refuses a long message
+        max_alerts: 6  # ntfy refuses a long message
     # For mail, put these lines in the place of the three above.
     #email_configs:
     #  - to: me@example.org
