@@ -39,9 +39,9 @@ def find(named: str | None = None, lab: Paths | None = None) -> Given | None:
     None if there is none of them.
     """
     if folder := named or os.environ.get(VARIABLE):
-        return read(Path(folder).expanduser().resolve())
+        return read(Path(folder).expanduser().resolve(), for_suites=not named)
     if lab and _link(lab).is_dir():
-        return read(_link(lab).readlink())
+        return read(_link(lab).readlink(), for_suites=True)
     if lab and _link(lab).is_symlink():  # the lab has its copies, and must stay usable
         say(f"no files are copied: {_link(lab).readlink()} is gone")
     return None
@@ -57,8 +57,11 @@ def _link(lab: Paths) -> Path:
     return lab.state / "files"
 
 
-def read(folder: Path) -> Given:
-    """Raises LabError if the folder is missing or empty, or has a file that the lab can't use."""
+def read(folder: Path, for_suites: bool = False) -> Given:
+    """Raises LabError if the folder is missing or empty, or has a file that the lab can't use.
+
+    ``for_suites``: it may have nothing but the manifests that a suite needs.
+    """
     what = f"the lab's files in {folder}"
     if not folder.is_dir():
         raise LabError(what, "there is no such folder", f"name another with --files or {VARIABLE}")
@@ -73,7 +76,7 @@ def read(folder: Path) -> Given:
         if first.id != image.id:
             why = f"{first.archive.name} and {image.archive.name} both have {image.name}"
             raise LabError(what, why, "remove one of them")
-    if not programs and not images:
+    if not (programs or images or (for_suites and _visible(folder / "manifests"))):
         raise LabError(what, "there are none", LAYOUT)
     return Given(folder, programs, tuple(images.values()))
 

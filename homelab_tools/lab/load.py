@@ -39,7 +39,8 @@ def load(lab: Lab, files: Given) -> None:
     refuse_clusters_own(files, bundle)
     programs = [path for name, path in files.programs.items() if name not in crio.PROGRAMS]
     if not programs and not files.images:
-        say(f"nothing to copy: {files.folder} has only CRI-O, which `up` takes")
+        only = "CRI-O, which `up` takes" if files.programs else "manifests"
+        say(f"nothing to copy: {files.folder} has only {only}")
         return
     for name in machines:
         if (state := lab.state(name)) != "up":

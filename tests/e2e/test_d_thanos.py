@@ -1,7 +1,6 @@
-"""Chapter 13: Thanos and Alertmanager, switched on as docs/thanos.md says, but without Argo CD."""
+"""Chapter 13: Thanos and Alertmanager, switched on by a commit as docs/thanos.md says."""
 
 import json
-import shutil
 import subprocess
 import sys
 import time
@@ -10,15 +9,17 @@ from itertools import pairwise
 from urllib.parse import urlencode
 
 import pytest
+import yaml
 
 from homelab import shell
-from homelab.artefacts import starter
 from homelab_tools.lab.paths import REPO
 from homelab_tools.lab.plan import GATEWAY
 from homelab_tools.lab.shell import run
 from tests import seaweedfs
 from tests.built.programs import real_program
 from tests.e2e.support import beside
+from tests.e2e.support.platform import INGRESS_AND_METRICS, install
+from tests.e2e.support.pyinfra import changes, deploy
 from tests.e2e.support.rig import OUTSIDE, in_network
 from tests.e2e.support.storage import Storage
 from tests.e2e.support.waiting import Condition, wait_for
@@ -26,8 +27,6 @@ from tests.unit.docs_pages import fences
 
 pytestmark = [pytest.mark.usefixtures("healthy"), pytest.mark.long]
 
-IMAGES = ("local-path-provisioner", "prometheus", "node-exporter", "kube-state-metrics",
-          "thanos", "alertmanager")  # fmt: skip
 PAGE = REPO / "docs/thanos.md"
 API = "/api/v1/namespaces/prometheus"
 PATIENCE_S, OFF_S = 400, 170
@@ -74,27 +73,23 @@ def servers(rig, tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def lab(rig, receiver, servers, tmp_path_factory):
-    lab, folder = Storage(rig, IMAGES), tmp_path_factory.mktemp("starter")
-    shutil.copytree(starter.FOLDER, folder, dirs_exist_ok=True)
-    for file, old, new in (
-        ("prometheus/kustomization.yaml", "#- ../", "- ../"),
-        ("thanos/endpoints.yaml", "#- address: 192.168.10.230", f"- address: {GATEWAY}"),
-        ("thanos/bucket/upload.yaml", "=2h", "=1m"),
-    ):
-        text = (folder / file).read_text()
-        assert old in text
-        (folder / file).write_text(text.replace(old, new))
-    lab.load_images(*rig.workers)
-    Storage(rig, ("node-exporter",)).load_images(*rig.control_planes)
-    for name in ("storage", "prometheus"):
-        lab.apply(f"{{apiVersion: v1, kind: Namespace, metadata: {{name: {name}}}}}")
-    lab.apply_folder("storage")
-    lab.apply(from_manual("name: receiver").replace("https://ntfy.sh", receiver.url))
-    lab.apply(from_manual("name: bucket").replace("nas.home.arpa", str(GATEWAY)))
-    lab.apply(run([real_program("kubectl"), "kustomize", folder / "prometheus"]))
-    wait_until_ready(lab)
-    return lab
+def lab(rig, platform, receiver, servers):
+    install(platform, without=INGRESS_AND_METRICS)
+    with platform.application("prometheus"):
+        for text in (
+            from_manual("name: receiver").replace("https://ntfy.sh", receiver.url),
+            from_manual("name: bucket").replace("nas.home.arpa", str(GATEWAY)),
+        ):
+            secret = yaml.safe_load(text)
+            platform.write_secret(**secret["metadata"], **secret["stringData"])
+        platform.replace("prometheus/kustomization.yaml", "#- ../", "- ../")
+        other = ("#- address: 192.168.10.230", f"- address: {GATEWAY}")
+        platform.replace("thanos/endpoints.yaml", *other)
+        platform.replace("thanos/bucket/upload.yaml", "=2h", "=1m")
+        platform.push("switch Thanos and Alertmanager on")
+        wait_until_ready(lab := Storage(rig))
+        platform.wait_until_synced()
+        yield lab
 
 
 def until(name, is_met):
@@ -138,10 +133,19 @@ def test_one_query_has_one_series_of_each_cluster(lab):
         'thanos_objstore_bucket_operation_failures_total{namespace="prometheus"}',
         'thanos_compact_halted{namespace="prometheus"}',
         'ALERTS{alertname="AlertmanagerSends", alertstate="firing"}',
+        'argocd_app_info{name="prometheus", sync_status="Synced"}',
     ],
 )
 def test_what_the_alerts_ask_for_exists(lab, series):
     until(series, lambda: ask(lab, series))
+
+
+@pytest.mark.usefixtures("lab")
+def test_a_second_deploy_changes_nothing_and_drift_is_clean(rig, platform):
+    again = deploy(rig, "again", "--json", inventory=platform.inventory)
+    assert again.returncode == 0, again.output[-3000:]
+    assert not changes(again).made
+    assert platform.drift_findings() == set()
 
 
 def test_a_dead_machine_is_reported_once_and_leaves_no_gap(rig, lab, receiver, record_property):

@@ -39,12 +39,8 @@ def from_manual(word: str) -> str:
     return text
 
 
-(PIN,) = yaml.safe_load((starter.FOLDER / "vcluster/Chart.yaml").read_text())["dependencies"]
-CHART = f"charts/vcluster-{PIN['version']}.tgz"
-NEEDS = given.Needs(
-    images=tuple(from_manual("vcluster-oss").split()),
-    files=((CHART, f"helm pull vcluster --repo {PIN['repository']} --version {PIN['version']}"),),
-)
+CHART, PULL = given.chart("vcluster")
+NEEDS = given.Needs(images=tuple(from_manual("vcluster-oss").split()), files=((CHART, PULL),))
 NAMESPACE = "vcluster-friend"
 HOST = f"kubectl -n {NAMESPACE}"
 APPLY = f"{HOST} apply --server-side --force-conflicts -f objects.yaml"

@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 import pytest
+import yaml
 
 from homelab.artefacts import starter
 from homelab_tools.lab import Lab, LabError, given, load
@@ -59,15 +60,27 @@ class Needs:
 
     def copy_starter(self, target: Path) -> Path:
         """A copy of the starter, in which ``folders`` have files in the place of URLs."""
-        source = self.require().folder
         shutil.copytree(starter.FOLDER, target, dirs_exist_ok=True)
+        self.replace_urls(target)
+        return target
+
+    def replace_urls(self, target: Path) -> None:
+        """In ``folders`` of this copy of the starter."""
+        source = self.require().folder
         for name in self.folders:
             settings = target / name / "kustomization.yaml"
             for path, url in _manifests(name):
                 copy = settings.with_name(f"upstream-{Path(path).name}")
                 shutil.copyfile(source / path, copy)
                 settings.write_text(settings.read_text().replace(url, copy.name))
-        return target
+
+
+def chart(folder: str) -> tuple[str, str]:
+    """For ``files``: the chart that a folder of the starter depends on."""
+    (pin,) = yaml.safe_load((starter.FOLDER / folder / "Chart.yaml").read_text())["dependencies"]
+    name, version = pin["name"], pin["version"]
+    pull = f"helm pull {name} --repo {pin['repository']} --version {version}"
+    return f"charts/{name}-{version}.tgz", pull
 
 
 def _manifests(folder: str) -> list[tuple[str, str]]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -31,6 +31,7 @@ SYNCED_S = 600  # two cores compare the definitions of Envoy Gateway for minutes
 HTTP = 30081
 # Two cores can't run everything at once, so this one is added in a chapter of its own.
 ALONE = ("prometheus",)
+INGRESS_AND_METRICS = ("cert-manager", "envoy-gateway", "gateway", "metrics")
 REFRESH = "-n argocd annotate --overwrite --all applications argocd.argoproj.io/refresh=normal"
 
 
@@ -65,6 +66,12 @@ class Platform:
         """Commit, and ask Argo CD to look now; else it looks every two to three minutes."""
         self.repository.commit(message)
         self.kubectl(REFRESH)
+
+    def replace(self, file: str, old: str, new: str) -> None:
+        """Change a file of the working tree."""
+        path = self.repository.folder / file
+        assert old in path.read_text()
+        path.write_text(path.read_text().replace(old, new))
 
     def write_secret(self, namespace: str, name: str, **values: str) -> Path:
         """Encrypt a Secret into the working tree, as docs/platform.md says."""
@@ -156,10 +163,14 @@ def serving(rig: Rig) -> Iterator[Platform]:
         yield Platform(rig, served, change)
 
 
-def install(platform: Platform) -> None:
-    """Deploy Argo CD, unless a chapter has done it before."""
+def install(platform: Platform, without: Sequence[str] = ()) -> None:
+    """Deploy Argo CD, unless a chapter has done it before. ``without``: applications of the
+    starter that would only take processor time."""
     if platform.kubectl("get namespace argocd --ignore-not-found"):
         return
+    for name in without:
+        platform.replace("kustomization.yaml", f"  - {name}/application.yaml\n", "")
+        platform.repository.commit(f"remove {name}")
     done = deploy(platform.rig, "platform", inventory=platform.inventory)
     assert done.returncode == 0, done.output[-3000:]
     platform.wait_until_synced()

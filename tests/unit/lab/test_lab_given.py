@@ -34,6 +34,14 @@ def test_programs_and_images_are_found(tmp_path: Path) -> None:
     assert found.images == (given.Image(tar, "docker.io/library/nginx:1", image_id(tar)),)
 
 
+def test_only_the_folder_of_the_suites_may_have_nothing_but_manifests(tmp_path, monkeypatch):
+    (tmp_path / "manifests/ceph").mkdir(parents=True)
+    monkeypatch.setenv(given.VARIABLE, str(tmp_path))
+    assert given.find() == given.Given(tmp_path, {}, ())
+    with pytest.raises(LabError, match="there are none"):
+        given.find(str(tmp_path))
+
+
 @pytest.mark.parametrize(
     ("name", "front"),
     [("a/b:1", "docker.io/"), ("r.lan/b:1", ""), ("r:5000/b:1", ""), ("localhost/b:1", "")],
