@@ -24,11 +24,11 @@ OWNERS = {
     "KubeVirt/kubevirt/kubevirt",
 }
 
-pytestmark = [NEEDS.mark, pytest.mark.usefixtures("healthy"), pytest.mark.long]
+pytestmark = [NEEDS.mark, pytest.mark.long]
 
 
 @pytest.fixture(scope="module", autouse=True)
-def switched_on(platform):
+def switched_on(healthy, platform):
     install(platform, without=INGRESS_AND_METRICS)
     top = platform.repository.folder
     NEEDS.replace_urls(top)
