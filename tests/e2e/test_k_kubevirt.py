@@ -1,4 +1,4 @@
-"""KubeVirt, switched on as docs/kubevirt.md says, but without Argo CD, and with a tiny guest."""
+"""KubeVirt, switched on as docs/kubevirt.md says, but with a tiny guest."""
 
 import copy
 import json
@@ -9,16 +9,16 @@ import pytest
 import yaml
 
 from homelab.artefacts import starter
+from homelab_tools.lab.paths import REPO
 from homelab_tools.lab.shell import run
-from operations.kubeadm import KUBECTL
 from tests.built.programs import real_program
 from tests.e2e.support import given, guest
-from tests.e2e.support.drift import SETTLED_S, drift
 from tests.e2e.support.maintenance import cordoned, offer_update, own_sources
+from tests.e2e.support.optional import OptionalFolder
 from tests.e2e.support.pyinfra import changes, deploy
 from tests.e2e.support.rig import OUTSIDE, in_network
-from tests.e2e.support.storage import Storage
 from tests.e2e.support.waiting import Condition, wait_for
+from tests.unit.docs_pages import fences
 
 SETTINGS = "kubevirt/kustomization.yaml"
 IMAGES = re.findall(r"image: (\S+)", (starter.FOLDER / SETTINGS).read_text())
@@ -29,40 +29,49 @@ TUN = "mkdir -p /dev/net; [ -c /dev/net/tun ] || mknod -m 0666 /dev/net/tun c 10
 IMPORT = f"""sudo sh -ec 'ctr="ctr -n k8s.io images"; $ctr import -
 digest=$($ctr list name=={guest.IMAGE} | grep -o "sha256:[0-9a-f]*")
 $ctr tag --force {guest.IMAGE} {guest.IMAGE.partition(":")[0]}@$digest'"""
+SITE = (
+    "kubernetes=_lab.kubernetes.replace(cilium_values="
+    '{**_lab.kubernetes.cilium_values, "socketLB": {"hostNamespaceOnly": True}})'
+)
+ONE_OPERATOR = """
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: virt-operator, namespace: kubevirt}
+spec: {replicas: 1}  # each takes long to start
+"""
 
-pytestmark = [NEEDS.mark, pytest.mark.usefixtures("healthy"), pytest.mark.long]
-
-
-@pytest.fixture(scope="module")
-def objects(rig, tmp_path_factory):
-    """`bridge` gives a Service no address, so the VIP's port 443 leads to the example."""
-    settings = NEEDS.copy_starter(tmp_path_factory.mktemp("starter")) / SETTINGS
-    settings.write_text(settings.read_text().replace("#- ", "- "))
-    with in_network(OUTSIDE):
-        built = run([real_program("kubectl"), "kustomize", settings.parent])
-    found = list(yaml.safe_load_all(built))
-    vm, service = one(found, "VirtualMachine")["spec"]["template"], one(found, "Service")["spec"]
-    vm["spec"]["volumes"][0]["containerDisk"] = {"image": guest.IMAGE}
-    vm["spec"]["domain"]["memory"]["guest"] = "192Mi"
-    service["allocateLoadBalancerNodePorts"] = False
-    service["ports"][0]["nodePort"] = rig.site.ingress.https_node_port
-    one(found, "Deployment")["spec"]["replicas"] = 1  # each operator takes long to start
-    return found
+pytestmark = [NEEDS.mark, pytest.mark.long]
 
 
 @pytest.fixture(scope="module")
-def lab(rig, objects):
-    lab = Storage(rig)
-    NEEDS.load(rig.lab)
+def lab(rig, healthy, platform):
+    lab = OptionalFolder.deployed(platform, "kubevirt", SITE)
     load_guest(rig)
     for name in rig.workers:
         rig.root(name, TUN)  # Docker gives a container none
-    lab.load_images(*rig.workers)
-    lab.apply("{apiVersion: v1, kind: Namespace, metadata: {name: storage}}")
-    lab.apply_folder("storage")
-    install(lab, objects)
-    yield lab
-    remove(lab)
+    platform.replace(SETTINGS, "#- ", "- ")
+    for old, new in (
+        ("quay.io/containerdisks/debian:13", guest.IMAGE),
+        ("imagePullPolicy: Always", ""),
+        ("guest: 1Gi", "guest: 192Mi"),
+    ):
+        platform.replace("kubevirt/example.yaml", old, new)
+    lab.switch_on(NEEDS, ONE_OPERATOR)
+    available = "-n kubevirt wait kubevirt/kubevirt --for=condition=Available --timeout=30s"
+    until("KubeVirt", lambda: lab.kubectl(available))
+    return lab
+
+
+@pytest.fixture(scope="module", autouse=True)
+def first_sync(lab):
+    return lab.last_sync()
+
+
+@pytest.fixture(scope="module")
+def objects(lab):
+    with in_network(OUTSIDE):
+        built = run([real_program("kubectl"), "kustomize", lab.folder])
+    return list(yaml.safe_load_all(built))
 
 
 def load_guest(rig):
@@ -70,20 +79,6 @@ def load_guest(rig):
         archive = guest.image().read_bytes()
     for name in rig.workers:
         subprocess.run(rig.lab.ssh_argv(name, IMPORT), input=archive, check=True)
-
-
-def install(lab, objects):
-    apply(lab, *(each for each in objects if each["kind"] not in ("KubeVirt", "VirtualMachine")))
-    apply(lab, one(objects, "KubeVirt"))
-    available = "-n kubevirt wait kubevirt/kubevirt --for=condition=Available --timeout=30s"
-    until("KubeVirt", lambda: lab.kubectl(available))
-    apply(lab, one(objects, "VirtualMachine"))
-
-
-def remove(lab):
-    lab.kubectl("delete namespace vms")
-    lab.kubectl("-n kubevirt delete kubevirt kubevirt")
-    lab.kubectl("delete namespace kubevirt")
 
 
 def one(objects, kind):
@@ -95,20 +90,15 @@ def until(name, is_met):
     return wait_for([Condition(name, lambda: "" if is_met() else "not yet")], PATIENCE_S)
 
 
-def apply(lab, *objects):
-    """Again and again, as Argo CD does it: a kind or its webhook may not be there yet."""
-    command = f"sudo {KUBECTL} apply --server-side -f -"
-    argv = lab.rig.lab.ssh_argv(lab.rig.control_planes[0], command)
-    until("the objects", lambda: run(argv, stdin=yaml.safe_dump_all(objects)))
-
-
 def status(lab, name):
     return json.loads(lab.kubectl(f"-n vms get vmi {name} -o json"))["status"]
 
 
 def diary(lab, entry=""):
     """The lines on the example's disk, read by a client in the LAN that is no node."""
-    url = f"http://{lab.rig.vip}:443/cgi-bin/diary?{entry}"
+    field = "jsonpath={.status.loadBalancer.ingress[0].ip}"
+    address = lab.kubectl(f"-n vms get service example -o {field}")
+    url = f"http://{address}/cgi-bin/diary?{entry}"
     return run(["curl", "-sSf", "--noproxy", "*", "--max-time", "20", url]).splitlines()
 
 
@@ -126,14 +116,14 @@ def start_beside_example(lab, objects, name, *, disk, **more):
     if disk:
         spec["volumes"][1]["persistentVolumeClaim"]["claimName"] = name
         named = {"metadata": {"name": name, "namespace": "vms"}}
-        apply(lab, one(objects, "PersistentVolumeClaim") | named)
+        lab.apply(json.dumps(one(objects, "PersistentVolumeClaim") | named))
     else:
         del spec["volumes"][1], spec["domain"]["devices"]["disks"][1]
     spec.update(more)
     others = " ".join({*lab.rig.workers} - {node})
     lab.kubectl(f"cordon {others}")
     try:
-        apply(lab, vm)
+        lab.apply(json.dumps(vm))
         until(f"the VM {name}", lambda: status(lab, name)["phase"] == "Running")
     finally:
         lab.kubectl(f"uncordon {others}")
@@ -176,21 +166,30 @@ def test_an_update_moves_one_vm_and_restarts_the_other_with_its_data(lab, object
 
 
 def test_a_deploy_changes_nothing_and_names_the_workers_without_kvm(rig, lab):
-    before, done = diary(lab), deploy(rig, "with-kubevirt", "--json")
+    before = diary(lab)
+    done = deploy(rig, "with-kubevirt", "--json", inventory=lab.platform.inventory)
     assert done.returncode == 0, done.stderr[-3000:]
     assert not changes(done).made
     assert {*re.findall(r"(\w+): KVM for KubeVirt", done.output)} == {*rig.workers}
     assert diary(lab) == before
 
 
-@pytest.mark.usefixtures("lab")
-def test_drift_finds_only_that_git_does_not_have_the_agent(rig):
-    """There is no Argo CD here. With it, see tests/unit/drift/test_drift_ownership.py."""
+def test_drift_is_clean_and_argo_cd_had_nothing_to_undo(lab, first_sync):
+    assert lab.platform.drift_findings() == set()
+    assert lab.last_sync() == first_sync
 
-    def unmet():
-        found = [(each["rule"], each["subject"]) for each in drift(rig).findings]
-        return (
-            "" if found == [("pod.privileged", "kubevirt/DaemonSet/virt-handler")] else str(found)
-        )
 
-    wait_for([Condition("one finding", unmet)], SETTLED_S)
+def test_the_manuals_commands_remove_it(lab):
+    lab.platform.replace("kustomization.yaml", "- kubevirt/", "#- kubevirt/")
+    lab.platform.push("switch kubevirt off")
+    lab.wait_for("-n argocd get application kubevirt --ignore-not-found", "")
+    assert diary(lab)
+    (text,) = (one.text for one in fences(REPO / "docs/kubevirt.md") if "-f URL" in one.text)
+    manifest = (lab.folder / "upstream-kubevirt-operator.yaml").read_text()
+    listed, *_ = [
+        lab.kubectl(line.partition("#")[0].replace("URL", f"- <<'END'\n{manifest}\nEND\n"))
+        for line in text.replace("kubectl ", "").splitlines()
+    ]
+    assert "persistentvolumeclaim/example" in listed
+    kinds = "crd,namespaces,apiservices,validatingwebhookconfigurations"
+    lab.wait_for(f"get {kinds} -o name | grep -E 'virt|vms' || :", "")

@@ -1,48 +1,42 @@
-"""Rook and Ceph from the starter's folder, without Argo CD: docs/ceph.md."""
+"""Rook and Ceph from the starter's folder, under Argo CD: docs/ceph.md."""
 
 import base64
 import json
 import time
-from dataclasses import replace
 from itertools import pairwise
-from types import SimpleNamespace
 
 import pytest
 
 from deploys.backup.timers import CEPH_VOLUMES
-from deploys.platform.drift.ownership import ownership
-from facts.access.rbac import RbacState
-from facts.kubernetes.pods import Pods
+from homelab_tools.lab import workload
 from homelab_tools.lab.paths import REPO
 from operations.ceph import spare_script
 from tests.e2e.support.drift import drift
 from tests.e2e.support.maintenance import cordoned, offer_update, own_sources
 from tests.e2e.support.power import boots, starting_again
 from tests.e2e.support.pyinfra import changes, deploy, without_gates
-from tests.e2e.support.rook import NEEDS, Rook
+from tests.e2e.support.rook import NEEDS, running
 from tests.unit.docs_pages import fences
 
-pytestmark = [NEEDS.mark, pytest.mark.usefixtures("healthy"), pytest.mark.long]
+pytestmark = [NEEDS.mark, pytest.mark.long]
 
 OF_THE_TEST = {
     ("access.starting", "/etc/systemd/system/lab-disk.service"),
     ("pod.privileged", "records/Deployment/writer"),
+    ("service.node-port", f"{workload.NAMESPACE}/{workload.NAME}"),
 }
 
 
 @pytest.fixture(scope="module")
-def lab(rig):
-    lab = Rook(rig)
-    NEEDS.load(rig.lab)
-    try:
-        lab.plug_disks()
-        lab.deploy()
-        lab.apply_starter()
-        lab.wait_until_whole()
+def lab(healthy, platform):
+    with running(platform) as lab:
         lab.start_writer()
         yield lab
-    finally:
-        lab.unplug_disks()
+
+
+@pytest.fixture(scope="module", autouse=True)
+def first_sync(lab):
+    return lab.last_sync()
 
 
 def assert_has(lab, confirmed):
@@ -67,7 +61,7 @@ def test_a_bucket_keeps_an_object_and_drift_says_that_it_has_no_backup(rig, lab)
     lab.kubectl(f"{signed} -X PUT -H content-type:text/plain -d kept {login}")
     assert lab.kubectl(f"{signed} {login}") == "kept"
     assert "AccessDenied" in lab.kubectl(f"{curl} </dev/null")
-    found = drift(rig, inventory=str(lab.inventory)).findings
+    found = drift(rig, inventory=str(lab.platform.inventory)).findings
     said = [one["actual"] for one in found if one["id"].startswith("ceph.no-backup")]
     assert said == ["none of default/archive"]
     lab.kubectl("delete objectbucketclaim archive")
@@ -135,29 +129,19 @@ def test_a_volume_is_saved_under_writes_and_restored(rig, lab):
     assert lab.ceph(f"fs subvolume snapshot ls files {volume['name']} csi") == []
 
 
-def test_drift_finds_nothing_that_git_would_not_explain(rig, lab):
-    """No Argo CD lists the folder's objects here, so the test gives drift's own rule that list."""
-    pods, rbac = (
-        fact.process(rig.root(rig.control_planes[0], fact.command()).splitlines())
-        for fact in (Pods(), RbacState())
-    )
-    names = [f"{one['kind']}/rook-ceph/{one['metadata']['name']}" for one in lab.objects()]
-    facts = SimpleNamespace(pods=pods, rbac=replace(rbac, from_git=tuple(names)))
-    site = SimpleNamespace(platform=True)
-    owned = ownership(SimpleNamespace(site=site, cluster_fact=lambda read: read(facts)))
-
+def test_drift_finds_only_what_the_test_has_added(rig, lab):
     def others():
-        findings = drift(rig, inventory=str(lab.inventory)).findings
-        return [
-            (rule, subject)
-            for rule, subject in {(one["rule"], one["subject"]) for one in findings} - OF_THE_TEST
-            if rule != "pod.privileged" or not owned.in_git(*subject.split("/", 1))
-        ]
+        findings = drift(rig, inventory=str(lab.platform.inventory)).findings
+        return {(one["rule"], one["subject"]) for one in findings} ^ OF_THE_TEST
 
-    lab.until("no other finding", others, 60)
+    lab.until("only these findings", others, 60)
+
+
+def test_argo_cd_had_nothing_to_undo(lab, first_sync):
+    assert lab.last_sync() == first_sync
 
 
 def test_a_second_deploy_changes_nothing(rig, lab):
-    again = deploy(rig, "again", "--json", inventory=lab.inventory)
+    again = deploy(rig, "again", "--json", inventory=lab.platform.inventory)
     assert again.returncode == 0, again.output[-3000:]
     assert without_gates(changes(again).made) == set()

@@ -5,12 +5,10 @@ from __future__ import annotations
 import json
 import os
 import time
-from collections.abc import Callable
-from dataclasses import dataclass
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple
-
-import yaml
 
 from deploys.storage.disks import SMALLEST
 from deploys.storage.documents import LINKS
@@ -18,9 +16,10 @@ from facts.ceph import ceph_words
 from homelab.artefacts import starter
 from homelab.artefacts.images import HEALTH, locked_image
 from homelab_tools.lab.shell import run
-from tests.e2e.support import given, sites
-from tests.e2e.support.pyinfra import Running
-from tests.e2e.support.storage import Storage
+from tests.e2e.support import given
+from tests.e2e.support.optional import OptionalFolder
+from tests.e2e.support.platform import Platform
+from tests.e2e.support.rig import Rig
 from tests.e2e.support.waiting import Condition, wait_for
 
 NEEDS = given.Needs(images=starter.images_of_ceph(), folders=(starter.CEPH,))
@@ -49,16 +48,57 @@ END
 systemctl enable --now lab-disk
 """
 # For two cores, and a host whose disk is slow and nearly full.
-SMALL = """[global]
-mon_data_avail_warn = 1
-mon_data_avail_crit = 1
-osd_pool_default_pg_num = 4
-osd_pool_default_pg_autoscale_mode = off
-osd_op_queue = wpq
-osd_recovery_sleep_hdd = 0
-osd_recovery_sleep_degraded_hdd = 0
-bluestore_slow_ops_warn_threshold = 1000
+SMALL = """
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: rook-config-override, namespace: rook-ceph}
+data:
+  config: |
+    [global]
+    mon_data_avail_warn = 1
+    mon_data_avail_crit = 1
+    osd_pool_default_pg_num = 4
+    osd_pool_default_pg_autoscale_mode = off
+    osd_op_queue = wpq
+    osd_recovery_sleep_hdd = 0
+    osd_recovery_sleep_degraded_hdd = 0
+    bluestore_slow_ops_warn_threshold = 1000
 """
+FOR_CONTAINERS = """
+apiVersion: csi.ceph.io/v1
+kind: Driver
+metadata: {name: rook-ceph.rbd.csi.ceph.com, namespace: rook-ceph}
+$patch: delete  # it needs a module of the host's kernel
+---
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: {name: ceph-files}
+parameters: {mounter: fuse}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: rook-ceph-operator-config, namespace: rook-ceph}
+data: {ROOK_CEPH_ALLOW_LOOP_DEVICES: "true"}
+---
+apiVersion: ceph.rook.io/v1
+kind: CephCluster
+metadata: {name: rook-ceph, namespace: rook-ceph}
+spec:
+  storage:
+    devicePathFilter: null  # Rook takes a loop device only by its name
+    devices: [{name: DISK}]
+  monitoring: {metricsDisabled: true}  # an image from Debian has no ceph-exporter
+  healthCheck:
+    livenessProbe: {mon: SELDOM, mgr: SELDOM, osd: SELDOM}  # each probe starts Python
+---
+apiVersion: ceph.rook.io/v1
+kind: CephFilesystem
+metadata: {name: files, namespace: rook-ceph}
+spec:
+  metadataServer: {livenessProbe: SELDOM}
+""".replace("DISK", f"{LINKS}/{SERIAL}").replace(
+    "SELDOM", "{probe: {periodSeconds: 120, timeoutSeconds: 30}}"
+)
 # A record is confirmed, on the machine's own disk, only after its fsync.
 WRITER = """
 apiVersion: v1
@@ -118,77 +158,39 @@ class Record(NamedTuple):
     node: str
 
 
-def for_containers(objects: list[Any]) -> list[Any]:
-    """All that differs from the starter."""
-    named = {(one["kind"], one["metadata"]["name"]): one for one in objects}
-    del named["Driver", "rook-ceph.rbd.csi.ceph.com"]  # it needs a module of the host's kernel
-    named["StorageClass", "ceph-files"]["parameters"]["mounter"] = "fuse"
-    named["ConfigMap", "rook-ceph-operator-config"]["data"]["ROOK_CEPH_ALLOW_LOOP_DEVICES"] = "true"
-    cluster = named["CephCluster", "rook-ceph"]["spec"]
-    del cluster["storage"]["devicePathFilter"]  # Rook takes a loop device only by its name
-    cluster["storage"]["devices"] = [{"name": f"{LINKS}/{SERIAL}"}]
-    cluster["monitoring"] = {"metricsDisabled": True}  # an image from Debian has no ceph-exporter
-    seldom = {"probe": {"periodSeconds": 120, "timeoutSeconds": 30}}  # each starts Python
-    cluster["healthCheck"]["livenessProbe"] = dict.fromkeys(("mon", "mgr", "osd"), seldom)
-    named["CephFilesystem", "files"]["spec"]["metadataServer"]["livenessProbe"] = seldom
-    about = {"name": "rook-config-override", "namespace": "rook-ceph"}
-    small = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": about, "data": {"config": SMALL}}
-    return [named.pop(("Namespace", "rook-ceph")), small, *named.values()]
-
-
-@dataclass(frozen=True)
-class Rook(Storage):
-    """Each machine is a worker with one data disk."""
-
-    @property
-    def inventory(self) -> Path:
-        return sites.changed(self.rig, "ceph", SITE)
-
-    def start(self, deploy: str, *data: str) -> Running:
-        words = [f"deploys/{deploy}.py", "-y", *(f"--data={item}" for item in data)]
-        return Running(self.rig, deploy, *words, inventory=self.inventory)
-
-    def _disk(self, machine: str) -> Path:
-        return self.rig.lab.paths.state.resolve() / "disks" / f"{machine}.ceph"
-
-    def plug_disks(self) -> None:
-        for name in self.rig.nodes:
-            run(["truncate", f"--size={SMALLEST + 2**30}", file := self._disk(name)])
+@contextmanager
+def _disks(rig: Rig) -> Iterator[None]:
+    folder = rig.lab.paths.state.resolve() / "disks"
+    files = {name: folder / f"{name}.ceph" for name in rig.nodes}
+    try:
+        for name, file in files.items():
+            run(["truncate", f"--size={SMALLEST + 2**30}", file])
             device = Path(run(["losetup", "--find", "--show", "--nooverlap", file]).strip())
             minor = os.minor(device.stat().st_rdev)
-            self.rig.root(
-                name, PLUG.format(loop=device.name, minor=minor, serial=SERIAL, file=file)
-            )
-            assert self.rig.root(name, "find /dev -type b").split() == [str(device)]
+            rig.root(name, PLUG.format(loop=device.name, minor=minor, serial=SERIAL, file=file))
+            assert rig.root(name, "find /dev -type b").split() == [str(device)]
+        yield
+    finally:
+        # The kernel frees a device when its OSD has ended, and may then give it to another.
+        for name, file in files.items():
+            rig.lab.run_on(name, "find /dev -type b -delete")
+            for used in run(["losetup", "-nO", "NAME", "--associated", file]).split():
+                run(["losetup", "--detach", used])
 
-    def unplug_disks(self) -> None:
-        """The kernel frees a device when its OSD has ended, and may then give it to another."""
-        for name in self.rig.nodes:
-            self.rig.lab.run_on(name, "find /dev -type b -delete")
-            for device in run(["losetup", "-nO", "NAME", "--associated", self._disk(name)]).split():
-                run(["losetup", "--detach", device])
 
-    def deploy(self) -> None:
-        address = self.rig.address(self.rig.workers[0])
-        self.rig.changes["HOMELAB_BACKUP"] = f"sftp:vagrant@{address}:/home/vagrant/apps"
-        self.run("cluster")
-        for name in self.rig.nodes:
-            self.rig.root(name, f"systemctl start lab-disk && test -b {LINKS}/{SERIAL}")
+@contextmanager
+def running(platform: Platform) -> Iterator[Rook]:
+    """A healthy Ceph. Each machine is a worker with one data disk."""
+    with _disks(rig := platform.rig):
+        rook = Rook.deployed(platform, starter.CEPH, SITE)
+        for name in rig.nodes:
+            rig.root(name, f"systemctl start lab-disk && test -b {LINKS}/{SERIAL}")
+        rook.switch_on(NEEDS, FOR_CONTAINERS, SMALL)
+        rook.wait_until_whole()
+        yield rook
 
-    def objects(self) -> list[Any]:
-        NEEDS.copy_starter(self._path(self.rig.control_planes[0], "/root/starter"))
-        built = self.kubectl("kustomize /root/starter/ceph")
-        return for_containers(list(yaml.load_all(built, yaml.CSafeLoader)))
 
-    def apply_starter(self) -> None:
-        """The definitions first, as Argo CD does it."""
-        objects = self.objects()
-        definitions = [one for one in objects if one["kind"] == "CustomResourceDefinition"]
-        for part in (definitions, [one for one in objects if one not in definitions]):
-            text = "\n".join(map(json.dumps, part))
-            self.kubectl(f"apply --server-side --force-conflicts -f - <<'END'\n{text}\nEND")
-            self.kubectl("wait --for=condition=Established crd --all --timeout=100s")
-
+class Rook(OptionalFolder):
     def ceph(self, words: str) -> Any:
         return json.loads(self.kubectl(" ".join([*ceph_words(""), words])))
 
