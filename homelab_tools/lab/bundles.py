@@ -1,11 +1,16 @@
 """The finished bundles in the cache: what they have, and which labs use them."""
 
+import os
+import shutil
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Literal
 
 from homelab.artefacts import calico, manifest, table
+from homelab.artefacts.verified import sha256
 from homelab.site.lock import OF_BUNDLE, read
 from homelab.site.model import Lock, Site
+from homelab_tools.lab import cache
 from homelab_tools.lab.paths import Paths, state_root
 
 FOR_CILIUM = ("cilium", "helm")
@@ -61,6 +66,26 @@ def has_all(folder: Path, site: Site) -> bool:
     if lock_of(folder) != site.lock:
         return False
     return all((folder / artefact.path).exists() for artefact in table.everything(site))
+
+
+def with_files(base: Path, added: Mapping[str, Path]) -> Path:
+    """A bundle in the cache that also has these files, by their paths in it."""
+    held = manifest.read(base).entries
+    new = {
+        path: manifest.Entry(sha256(file), file.stat().st_size)
+        for path, file in added.items()
+        if path not in held
+    }
+
+    def build(folder: Path) -> None:
+        shutil.copytree(base, folder, copy_function=os.link, dirs_exist_ok=True)
+        for path in new:
+            (folder / path).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(added[path], folder / path)
+        manifest.write(folder, manifest.Manifest({**held, **new}))
+
+    facts = {path: entry.sha256 for path, entry in new.items()} | {"base": base.name}
+    return cache.built(cache.place("bundle", cache.key([], facts)), build) if new else base
 
 
 def record_use(paths: Paths, folder: str) -> None:

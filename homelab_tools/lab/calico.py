@@ -1,14 +1,12 @@
 """Calico in a lab without upstream's downloads: the bundle for `bridge`, with the user's files."""
 
-import os
-import shutil
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from homelab.artefacts import calico, images, manifest
+from homelab.artefacts import calico, images
 from homelab.artefacts.verified import sha256
-from homelab_tools.lab import cache, given
+from homelab_tools.lab import bundles, given
 from homelab_tools.lab.errors import LabError
 from homelab_tools.lab.recipes import bundle as recipes
 from homelab_tools.lab.recipes.bundle import Bundle, Stack
@@ -44,22 +42,7 @@ def without(stack: Stack) -> Stack:
 
 def add(base: Bundle, added: Mapping[str, Path]) -> Bundle:
     """Make the bundle with Calico, or take it from the cache."""
-    held = manifest.read(base.folder).entries
-    new = {
-        path: manifest.Entry(sha256(file), file.stat().st_size)
-        for path, file in added.items()
-        if path not in held
-    }
-
-    def build(folder: Path) -> None:
-        shutil.copytree(base.folder, folder, copy_function=os.link, dirs_exist_ok=True)
-        for path in new:
-            (folder / path).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copyfile(added[path], folder / path)
-        manifest.write(folder, manifest.Manifest({**held, **new}))
-
-    facts = {path: entry.sha256 for path, entry in new.items()} | {"base": base.folder.name}
-    place = cache.built(cache.place("bundle", cache.key([], facts)), build) if new else base.folder
+    place = bundles.with_files(base.folder, added)
     kubernetes = base.site.kubernetes.replace(cni="calico")
     stack = Stack(kubernetes, base.site.lock, bool(base.site.platform))
     return Bundle(place, recipes.smallest(place, stack))

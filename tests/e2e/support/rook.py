@@ -14,7 +14,8 @@ from deploys.storage.disks import SMALLEST
 from deploys.storage.documents import LINKS
 from facts.ceph import ceph_words
 from homelab.artefacts import starter
-from homelab.artefacts.images import HEALTH, locked_image
+from homelab.artefacts.images import HEALTH, image, locked_image
+from homelab_tools.lab import bundles
 from homelab_tools.lab.shell import run
 from tests.e2e.support import given
 from tests.e2e.support.optional import OptionalFolder
@@ -181,7 +182,12 @@ def _disks(rig: Rig) -> Iterator[None]:
 @contextmanager
 def running(platform: Platform) -> Iterator[Rook]:
     """A healthy Ceph. Each machine is a worker with one data disk."""
-    with _disks(rig := platform.rig):
+    rig = platform.rig
+    # With data disks and a repository, the deploy takes Ceph's images from the bundle.
+    added = {image(one.name).path: one.archive for one in NEEDS.require().images}
+    bundle = bundles.with_files(Path(rig.changes["HOMELAB_BUNDLE"]), added)
+    rig.changes["HOMELAB_BUNDLE"] = str(bundle)
+    with _disks(rig):
         rook = Rook.deployed(platform, starter.CEPH, SITE)
         for name in rig.nodes:
             rig.root(name, f"systemctl start lab-disk && test -b {LINKS}/{SERIAL}")
