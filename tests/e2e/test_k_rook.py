@@ -8,7 +8,6 @@ from itertools import pairwise
 import pytest
 
 from deploys.backup.timers import CEPH_VOLUMES
-from homelab_tools.lab import workload
 from homelab_tools.lab.paths import REPO
 from operations.ceph import spare_script
 from tests.e2e.support.drift import drift
@@ -23,7 +22,6 @@ pytestmark = [NEEDS.mark, pytest.mark.long]
 OF_THE_TEST = {
     ("access.starting", "/etc/systemd/system/lab-disk.service"),
     ("pod.privileged", "records/Deployment/writer"),
-    ("service.node-port", f"{workload.NAMESPACE}/{workload.NAME}"),
 }
 
 
