@@ -6,6 +6,9 @@ if (!/^https?:\/\/\S+$/.test(__ENV.TARGET || "")) {
   throw new Error(`k6/kustomization.yaml: TARGET is "${__ENV.TARGET || ""}"; write the URL of your application there`);
 }
 
+// By default a redirect counts as a success, although the page was never loaded.
+http.setResponseCallback(http.expectedStatuses({ min: 200, max: 299 }));
+
 export const options = {
   stages: [  // together shorter than the deadline in k6.yaml
     { duration: "30s", target: 10 },
