@@ -5,7 +5,9 @@ Two Pebbles stand for staging and production. Knot is the domain's name server, 
 
 from __future__ import annotations
 
+import re
 import shutil
+import time
 
 import pytest
 import yaml
@@ -129,16 +131,35 @@ def test_staging_gives_a_certificate_that_no_gateway_uses(world):
     assert world.verdict("home", world.certificate("authority", "ca.crt")) == "OK"
 
 
-def test_a_wrong_key_is_named_and_the_old_certificate_stays(world):
+def test_a_wrong_key_name_fails_and_the_old_certificate_stays(world):
     world.wait(lambda: not world.kubectl("get challenges -o name"), "the end of the challenge")
     before = world.kubectl("get secret home -o jsonpath={.data}")
-    give_key(world, wrong := new_key())
+    edit(world.top / FOLDER / "rfc2136.yaml", "Name: cert-manager", "Name: wrong")
     edit(world.top / "gateway/gateway.yaml", "Ref: {name: home}", "Ref: {name: lets-encrypt}")
     world.push()
     world.wait(lambda: "DNS update failed: dns: bad authentication" in state(world), "the failure")
-    assert wrong not in state(world) + world.pods["cert-manager"].read("/var/log/pod")
     assert world.kubectl("get secret home -o jsonpath={.data}") == before
     assert world.verdict("home", world.certificate("authority", "ca.crt")) == "OK"
+
+
+def test_after_a_correction_the_old_challenge_blocks_until_it_is_released(world):
+    """The new challenge fails too, because of a wrong key, which no log may show."""
+    old = world.kubectl("get challenges -o jsonpath={.items[0].metadata.name}")
+    give_key(world, wrong := new_key())
+    edit(world.top / FOLDER / "rfc2136.yaml", "Name: wrong", "Name: cert-manager")
+    world.push()
+    world.wait(lambda: "Error cleaning up challenge" in state(world), "the old challenge")
+    world.wait(lambda: len(world.kubectl("get challenges -o name").split()) == 2, "the new one")
+    time.sleep(10)  # the scheduler looks each second
+    reasons = "get challenges -o jsonpath={.items[*].status.reason}"
+    assert world.kubectl(reasons).count("DNS update failed") == 1
+    page = (REPO / "docs/platform.md").read_text()
+    (release,) = re.findall(r"`(kubectl [^`]+ patch challenge [^`]+)`", page)
+    world.plane.does(release.replace("NAME", old))
+    failure = "DNS update failed: dns: bad authentication"
+    world.wait(lambda: world.kubectl(reasons).startswith(failure), "the new challenge")
+    assert old not in state(world)
+    assert wrong not in state(world) + world.pods["cert-manager"].read("/var/log/pod")
 
 
 def test_with_the_right_key_the_gateways_get_their_certificate(world):
