@@ -276,7 +276,7 @@ _ALL = (
           (*DEPLOY, "tests/e2e/conftest.py", "docs/mesh.md"),
           {"HOMELAB_CONTROL_PLANES": "1", "HOMELAB_WORKERS": "0"}, ("wireguard-go",)),
     _cluster("rook-lab", "Rook in a cluster: a machine dies, updates under writes, backup",
-             "k_rook", options=(*LONG, CILIUM), code=(*CONTAINERS, "platform"),
+             "k_rook", options=(*LONG, CILIUM), code=(*CONTAINERS, "platform", "docs/ceph.md"),
              HOMELAB_CONTROL_PLANES="1"),
     _cluster("vcluster", "a friend's cluster: its LAN address, a page, its limits, a restore",
              "k_vcluster", options=(*LONG, CILIUM),

@@ -37,7 +37,7 @@ class OptionalFolder(Storage):
         return Running(self.rig, deploy, *words, inventory=self.platform.inventory)
 
     def switch_on(self, needs: Needs, patches: str, more: str = "") -> None:
-        """One commit. ``patches`` and ``more`` objects are all that differs from the starter."""
+        """One commit. It adds kustomize's ``patches`` and ``more`` objects to the folder."""
         needs.load(self.rig.lab)
         needs.replace_urls(self.folder.parent)
         file = self.folder / "kustomization.yaml"

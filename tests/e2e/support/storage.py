@@ -1,4 +1,4 @@
-"""The starter's storage and database in a lab without Argo CD, and an application with a volume."""
+"""The starter's storage and database, applied by kubectl, and an application with a volume."""
 
 from __future__ import annotations
 
