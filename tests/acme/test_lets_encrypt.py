@@ -137,7 +137,7 @@ def test_a_wrong_key_name_fails_and_the_old_certificate_stays(world):
     edit(world.top / FOLDER / "rfc2136.yaml", "Name: cert-manager", "Name: wrong")
     edit(world.top / "gateway/gateway.yaml", "Ref: {name: home}", "Ref: {name: lets-encrypt}")
     world.push()
-    world.wait(lambda: "DNS update failed: dns: bad authentication" in state(world), "the failure")
+    world.wait(lambda: "Server replied: NOTAUTH" in state(world), "the failure")
     assert world.kubectl("get secret home -o jsonpath={.data}") == before
     assert world.verdict("home", world.certificate("authority", "ca.crt")) == "OK"
 
