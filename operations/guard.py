@@ -97,10 +97,10 @@ def serve_again() -> list[str]:
 
 @operation()
 def give_leadership_away(
-    address: str, others: Sequence[str]
+    address: str, others: Sequence[str], keep_vip: bool = False
 ) -> Generator[StringCommand, None, None]:
     """Hand over VIP and leadership before a disruptive step; :func:`come_back` follows the step."""
-    yield StringCommand(leave_script(address, others, PATIENCE_S))
+    yield StringCommand(leave_script(address, others, PATIENCE_S, keep_vip=keep_vip))
 
 
 @operation()

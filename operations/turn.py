@@ -33,6 +33,7 @@ def turn(
     accept: bool = True,
     undo: str = "",
     cuts: bool = False,
+    keep_vip: bool = False,
 ) -> Iterator[None]:
     """Hand over VIP and etcd's leadership before the caller's steps, and pass a gate after them.
 
@@ -42,6 +43,7 @@ def turn(
     allow. This takes minutes, so it is only for a change that restarts or endangers the pods.
     ``accept``: the node gets pods again at the end, not by a later step of the caller.
     ``undo``: shell that runs if the gate fails. ``cuts``: the pods stay, but lose their network.
+    ``keep_vip``: HAProxy and the network go on, so only the API server's clients are handed over.
     """
     site, is_member, balances = run.site, run.phase(machine) == "ours", is_balancer(run, machine)
     speaker = machine if machine in derived.control_planes(site) else run.anchor
@@ -64,10 +66,12 @@ def turn(
                 addresses=[plane.address for plane in run.joining],
                 members=[machine.address, *other_members(run, machine)],
             )
+        handed = "clients" if keep_vip else "VIP"
         guard.give_leadership_away(
-            name=f"{title}: {machine.name} hands over VIP and leadership",
+            name=f"{title}: {machine.name} hands over {handed} and leadership",
             address=machine.address,
             others=other_members(run, machine),
+            keep_vip=keep_vip,
         )
     elif balances and len(derived.balancers(site)) > 1:
         guard.step_aside(name=f"{title}: {machine.name} hands over the VIP")
@@ -81,7 +85,7 @@ def turn(
             undo=guard.serve_again() if speaker == machine else (),
         )
     yield
-    if balances:
+    if balances and not keep_vip:
         guard.come_back(name=f"{title}: {machine.name} may hold the VIP again")
     gate.pass_gate(
         name=f"{title}: {machine.name}, gate",
@@ -90,6 +94,8 @@ def turn(
         seconds=site.timings.gate_s if is_member else NO_MEMBER_S,
         undo=undo,
     )
+    if balances and keep_vip:  # after the gate: kubelet restarts a static pod some seconds late
+        guard.come_back(name=f"{title}: {machine.name} takes clients again")
     if evict and accept:
         drain.accept_pods(
             name=f"{title}: {machine.name} takes pods again",

@@ -140,7 +140,7 @@ def upgrade_machine(run: Run, machine: Machine) -> None:
     version, versions = run.site.kubernetes.version, run.surveys[machine.name].kubernetes
     programs = node.pin_artefacts(run.site, table.needed(run.site, machine))
     upgraded = _run_version(run, machine, version)
-    with turn(run, machine, "Upgrade", upgraded, evict=True, undo=way_back.PUT_BACK):
+    with turn(run, machine, "Upgrade", upgraded, evict=True, undo=way_back.PUT_BACK, keep_vip=True):
         way_back.keep_version(
             name=f"Upgrade: {machine.name}, its version is kept",
             version=min(versions, key=parse),

@@ -181,6 +181,7 @@ def test_an_upgrade_under_load(rig: Rig, report: Report, newer: str) -> None:
     finally:
         rig.root(rig.control_planes[2], f"{kubectl} uncordon {own}")
     report.add(fault, measured)
+    assert measured.vip_moves == 0
     assert set(kubelets(rig).values()) == {newer}
     # The second control plane was killed during its upgrade, and is repaired without a check if it
     # does not work. At the end, all control planes change again.

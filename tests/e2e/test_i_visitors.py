@@ -37,14 +37,14 @@ def report(rig):
 def visit(rig, gateway, report):
     """Measures a fault of a VIP holder that also has pods of the gateway and of the web site."""
 
-    def visit(fault, number=0):
+    def visit(fault, number=0, moves_vip=True):
         gateway.gather_on(rig.control_planes[1])
         balancers.move_to(rig, rig.control_planes[1])
         wait_until_healthy(rig, heard_s=RENEWED_S)
         measured = measure(rig, fault, rig.unique(f"{fault.name}-{number}"), gateway.visitor)
         report.add(fault, measured)
         print(f"\n{measured.seconds} {measured.failed['ingress']} {measured.visitors_errors}")
-        assert measured.vip_moves
+        assert bool(measured.vip_moves) == moves_vip
         assert not [verdict for verdict in measured.verdicts if verdict.faults]
         assert not [one for one in measured.visitors_errors if "Refused" in one or "HTTP" in one]
         assert measured.outages["ingress"].seconds < 5  # far from the target: docs/tests.md
@@ -89,9 +89,10 @@ def test_an_upgrade_ends_with_drifts_verdict(rig, gateway, visit):
     newer, said = maintenance.declare_newer(rig), []
     port = '{"spec": {"type": "ClusterIP"}}'  # this inventory does not declare its node port
     gateway.lab.kubectl(f"-n {workload.NAMESPACE} patch service {workload.NAME} -p '{port}'")
-    measured = visit(planned(gateway, "deploy", f"an upgrade of all machines to {newer}", said))
+    upgrade = planned(gateway, "deploy", f"an upgrade of all machines to {newer}", said)
+    measured = visit(upgrade, moves_vip=False)
     assert set(maintenance.kubelets(rig).values()) == {newer}
-    assert measured.failed["ingress"].failed <= 2 * measured.vip_moves
+    assert measured.visitors_errors == []
     assert "Drift: clean." in said[0]
     gateway.wait()
     assert [name for name in PODS if len(gateway.machines(name)) != 2] == []

@@ -43,14 +43,14 @@ def test_a_changed_setting_is_applied_to_one_control_plane_at_a_time(tmp_path: P
     ran = plans.plan("lab", tmp_path, answers.declared(before))
     assert ran.code == 0, ran.err
     rolled = [(step, hosts) for step, hosts in ran.changes if step.startswith("Rolling: ")]
-    steps = ("hands over VIP and leadership", "control-plane", "may hold the VIP again")
+    steps = ("hands over clients and leadership", "control-plane", "takes clients again")
     assert [hosts for _, hosts in rolled] == [[m] for m in ("cp1", "cp2", "cp3") for _ in steps]
     assert [step.split("cp1")[1].strip(", ") for step, _ in rolled[:3]] == list(steps)
     names = [entry["name"] for entry in ran.plan]
     gates = [names.index(f"Rolling: {m}, gate") for m in ("cp1", "cp2", "cp3")]
     stages = [names.index(f"Stage: rolling change of {m}") for m in ("cp1", "cp2", "cp3")]
     assert [*zip(stages, gates, strict=True)] == sorted(zip(stages, gates, strict=True))
-    assert gates[0] < stages[1]
+    assert gates[0] < names.index("Rolling: cp1 takes clients again") < stages[1]
     assert gates[1] < stages[2]
     # Otherwise two of three members could be down at the same time, which breaks the quorum. cp1 is
     # left out, because it also checks etcd at the end of the run.

@@ -45,7 +45,8 @@ def hosts(ran, part):
 def test_the_runtime_restarts_on_one_machine_at_a_time(tmp_path, runtime, runs, drains):
     ran = plan(tmp_path, runtime, runs)
     assert hosts(ran, f"{runtime} restarts with") == [[node] for node in NODES]
-    assert hosts(ran, "hands over VIP and leadership") == [[node] for node in NODES[:3]]
+    handed = "VIP" if drains else "clients"
+    assert hosts(ran, f"hands over {handed} and leadership") == [[node] for node in NODES[:3]]
     assert hosts(ran, "move away") == [[node] for node in NODES] * drains
     assert hosts(ran, "takes pods again") == [[node] for node in NODES] * drains
 

@@ -65,14 +65,14 @@ def test_control_planes_first_and_one_machine_at_a_time(tmp_path: Path) -> None:
     ran = plan(tmp_path, dict.fromkeys(NODES, BEFORE))
     assert ran.code == 0, ran.err
     of_plane = [
-        "X hands over VIP and leadership",
+        "X hands over clients and leadership",
         "pods of X move away",
         "X, its version is kept",
         "X, kubeadm",
         "X, control plane",
         "X, all other programs",
         "X, kubelet and container runtime restart",
-        "X may hold the VIP again",
+        "X takes clients again",
         "X takes pods again",
         "X, its old version is deleted",
     ]

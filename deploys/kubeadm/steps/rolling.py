@@ -27,7 +27,7 @@ def roll_machine(run: Run, machine: Machine) -> None:
     if is_old and version.ends_pods(run.site, run.surveys[machine.name]):
         its_turn = turn(run, machine, "CRI-O", evict=True)
     else:
-        its_turn = turn(run, machine, "Rolling")
+        its_turn = turn(run, machine, "Rolling", keep_vip=True)
     with its_turn:
         if is_old and "runtime" not in (item.name for item in changed):  # that layer restarts it
             node.restart_runtime(

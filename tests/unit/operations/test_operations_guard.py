@@ -67,3 +67,10 @@ def test_a_machine_without_etcd_hands_over_the_vip_and_takes_it_back(machine: Ma
         (command,) = step._inner()
         machine.does(command.get_raw_value())
         assert f"systemctl {call} keepalived" in machine.read("/calls").splitlines()
+
+
+@pytest.mark.parametrize("keep_vip", [False, True])
+def test_the_clients_are_handed_over_with_or_without_the_vip(keep_vip):
+    (command,) = guard.give_leadership_away._inner("10.0.0.1", ["10.0.0.2"], keep_vip)
+    assert "disable server" in command.get_raw_value()
+    assert ("systemctl stop keepalived" in command.get_raw_value()) != keep_vip
