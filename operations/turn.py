@@ -66,14 +66,14 @@ def turn(
                 addresses=[plane.address for plane in run.joining],
                 members=[machine.address, *other_members(run, machine)],
             )
-        handed = "clients" if keep_vip else "VIP"
+        handed = ("clients and " if balances else "") if keep_vip else "VIP and "
         guard.give_leadership_away(
-            name=f"{title}: {machine.name} hands over {handed} and leadership",
+            name=f"{title}: {machine.name} hands over {handed}leadership",
             address=machine.address,
             others=other_members(run, machine),
             keep_vip=keep_vip,
         )
-    elif balances and len(derived.balancers(site)) > 1:
+    elif balances and not keep_vip and len(derived.balancers(site)) > 1:
         guard.step_aside(name=f"{title}: {machine.name} hands over the VIP")
     if evict:
         drain.evict_pods(
@@ -87,6 +87,8 @@ def turn(
     yield
     if balances and not keep_vip:
         guard.come_back(name=f"{title}: {machine.name} may hold the VIP again")
+    elif balances and _has_peers(run, machine):
+        guard.take_clients(name=f"{title}: {machine.name} takes clients again")
     gate.pass_gate(
         name=f"{title}: {machine.name}, gate",
         gate=f"{machine.name} is back",
@@ -94,8 +96,6 @@ def turn(
         seconds=site.timings.gate_s if is_member else NO_MEMBER_S,
         undo=undo,
     )
-    if balances and keep_vip:  # after the gate: kubelet restarts a static pod some seconds late
-        guard.come_back(name=f"{title}: {machine.name} takes clients again")
     if evict and accept:
         drain.accept_pods(
             name=f"{title}: {machine.name} takes pods again",

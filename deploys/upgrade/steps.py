@@ -11,6 +11,7 @@ from pyinfra.api.exceptions import DeployError
 
 from deploys.backup import restore
 from deploys.runtime import steps as node
+from deploys.runtime.version import ends_pods
 from deploys.upgrade.operations import flags, upgrade, way_back
 from homelab.artefacts import table
 from homelab.site import derived
@@ -140,7 +141,10 @@ def upgrade_machine(run: Run, machine: Machine) -> None:
     version, versions = run.site.kubernetes.version, run.surveys[machine.name].kubernetes
     programs = node.pin_artefacts(run.site, table.needed(run.site, machine))
     upgraded = _run_version(run, machine, version)
-    with turn(run, machine, "Upgrade", upgraded, evict=True, undo=way_back.PUT_BACK, keep_vip=True):
+    keep_vip = not ends_pods(run.site, run.surveys[machine.name])  # HAProxy needs the pod network
+    with turn(
+        run, machine, "Upgrade", upgraded, evict=True, undo=way_back.PUT_BACK, keep_vip=keep_vip
+    ):
         way_back.keep_version(
             name=f"Upgrade: {machine.name}, its version is kept",
             version=min(versions, key=parse),

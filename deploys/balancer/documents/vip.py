@@ -147,7 +147,7 @@ vrrp_instance api {{
     priority {priority(site, machine)}
     advert_int {site.timings.advert_ms / 1000:.2f}
 {unicast}    # The scope "link" prevents the VIP from being a source address. With a wider scope
-    # Cilium may take it for the machine's own address, and compile its programs at each move.
+    # Cilium may take it for the machine's own address.
     virtual_ipaddress {{
         {site.api.vip}/32 dev {port} scope link
     }}
