@@ -141,9 +141,16 @@ def upgrade_machine(run: Run, machine: Machine) -> None:
     version, versions = run.site.kubernetes.version, run.surveys[machine.name].kubernetes
     programs = node.pin_artefacts(run.site, table.needed(run.site, machine))
     upgraded = _run_version(run, machine, version)
-    keep_vip = not ends_pods(run.site, run.surveys[machine.name])  # HAProxy needs the pod network
+    keeps = not ends_pods(run.site, run.surveys[machine.name])  # etcd and the pod network's agent
     with turn(
-        run, machine, "Upgrade", upgraded, evict=True, undo=way_back.PUT_BACK, keep_vip=keep_vip
+        run,
+        machine,
+        "Upgrade",
+        upgraded,
+        evict=True,
+        undo=way_back.PUT_BACK,
+        keep_vip=keeps,
+        keep_leader=keeps,
     ):
         way_back.keep_version(
             name=f"Upgrade: {machine.name}, its version is kept",
