@@ -38,30 +38,16 @@ RESTART_S = 60
 
 
 def leave_script(
-    address: str,
-    others: Sequence[str],
-    patience_s: int = 0,
-    *,
-    keep_vip: bool = False,
-    keep_leader: bool = False,
+    address: str, others: Sequence[str], patience_s: int = 0, *, keep_vip: bool = False
 ) -> str:
     """Shell that hands over leadership and VIP, if all other etcd members are healthy and vote.
 
     It checks every member on etcd's list, also those that this run does not know. This machine's
     own member may be unhealthy: then the interruption costs no vote, and may repair the member.
     For ``patience_s`` it asks again before it refuses. ``keep_vip``: as for :func:`stop_serving`.
-
-    ``keep_leader`` is for a step that leaves etcd alone. A write that reaches the leader during a
-    transfer gets no answer: ``leadTransferee`` in stepLeader of go.etcd.io/raft's raft.go.
     """
     ctl = etcdctl([address, *others])
     own = etcdctl([address])
-    transfer = [
-        f"if {is_leader(own)}; then",
-        f"  next=$({next_leader(ctl, address)})",
-        f'  [ -z "$next" ] || {own} move-leader "$next"',
-        "fi",
-    ]
     return step_script(
         f"end=$(($(date +%s) + {patience_s}))",
         f"until reason=$( {all_sound([address, *others], [address])}\n); do",
@@ -70,7 +56,10 @@ def leave_script(
         '"$reason. For details run: etcdctl endpoint health --cluster" >&2',
         "  exit 1",
         "done",
-        *(() if keep_leader else transfer),
+        f"if {is_leader(own)}; then",
+        f"  next=$({next_leader(ctl, address)})",
+        f'  [ -z "$next" ] || {own} move-leader "$next"',
+        "fi",
         *stop_serving(keep_vip=keep_vip),
     )
 
@@ -111,12 +100,10 @@ def serve_again() -> list[str]:
 
 @operation()
 def give_leadership_away(
-    address: str, others: Sequence[str], keep_vip: bool = False, keep_leader: bool = False
+    address: str, others: Sequence[str], keep_vip: bool = False
 ) -> Generator[StringCommand, None, None]:
     """Hand over VIP and leadership before a disruptive step; :func:`come_back` follows the step."""
-    yield StringCommand(
-        leave_script(address, others, PATIENCE_S, keep_vip=keep_vip, keep_leader=keep_leader)
-    )
+    yield StringCommand(leave_script(address, others, PATIENCE_S, keep_vip=keep_vip))
 
 
 @operation()

@@ -34,7 +34,6 @@ def turn(
     undo: str = "",
     cuts: bool = False,
     keep_vip: bool = False,
-    keep_leader: bool = False,
 ) -> Iterator[None]:
     """Hand over VIP and etcd's leadership before the caller's steps, and pass a gate after them.
 
@@ -45,7 +44,6 @@ def turn(
     ``accept``: the node gets pods again at the end, not by a later step of the caller.
     ``undo``: shell that runs if the gate fails. ``cuts``: the pods stay, but lose their network.
     ``keep_vip``: HAProxy and the network go on, so only the API server's clients are handed over.
-    ``keep_leader``: etcd goes on, too.
     """
     site, is_member, balances = run.site, run.phase(machine) == "ours", is_balancer(run, machine)
     speaker = machine if machine in derived.control_planes(site) else run.anchor
@@ -68,15 +66,12 @@ def turn(
                 addresses=[plane.address for plane in run.joining],
                 members=[machine.address, *other_members(run, machine)],
             )
-        has = {"VIP": not keep_vip, "clients": keep_vip and balances, "leadership": not keep_leader}
-        handed = " and ".join(name for name in has if has[name])
-        does = f"hands over {handed}" if handed else "checks the other etcd members"
+        handed = ("clients and " if balances else "") if keep_vip else "VIP and "
         guard.give_leadership_away(
-            name=f"{title}: {machine.name} {does}",
+            name=f"{title}: {machine.name} hands over {handed}leadership",
             address=machine.address,
             others=other_members(run, machine),
             keep_vip=keep_vip,
-            keep_leader=keep_leader,
         )
     elif balances and not keep_vip and len(derived.balancers(site)) > 1:
         guard.step_aside(name=f"{title}: {machine.name} hands over the VIP")

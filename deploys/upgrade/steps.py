@@ -141,16 +141,9 @@ def upgrade_machine(run: Run, machine: Machine) -> None:
     version, versions = run.site.kubernetes.version, run.surveys[machine.name].kubernetes
     programs = node.pin_artefacts(run.site, table.needed(run.site, machine))
     upgraded = _run_version(run, machine, version)
-    keeps = not ends_pods(run.site, run.surveys[machine.name])  # etcd and the pod network's agent
+    keep_vip = not ends_pods(run.site, run.surveys[machine.name])  # HAProxy needs the pod network
     with turn(
-        run,
-        machine,
-        "Upgrade",
-        upgraded,
-        evict=True,
-        undo=way_back.PUT_BACK,
-        keep_vip=keeps,
-        keep_leader=keeps,
+        run, machine, "Upgrade", upgraded, evict=True, undo=way_back.PUT_BACK, keep_vip=keep_vip
     ):
         way_back.keep_version(
             name=f"Upgrade: {machine.name}, its version is kept",

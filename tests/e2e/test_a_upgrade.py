@@ -122,10 +122,8 @@ def test_a_control_plane_whose_new_api_server_fails_gets_its_old_version_again(
 
 def test_only_one_machine_is_upgraded(rig: Rig, newer: str) -> None:
     first = rig.control_planes[0]
-    etcd = rig.root(first, "pgrep -xo etcd")
     done = deploy(rig, "upgrade-one", "--data", f"only={first}")
     assert done.returncode == 0, done.output[-3000:]
-    assert rig.root(first, "pgrep -xo etcd") == etcd  # so it may stay the leader
     assert [name for name, version in kubelets(rig).items() if version == newer] == [first]
     rig.root(rig.control_planes[1], f"test -s {SNAPSHOT}")  # this lab declares no backup
     wait_until_healthy(rig)

@@ -37,13 +37,11 @@ def hosts(ran, part):
     return [hosts for step, hosts in ran.changes if part in step]
 
 
-@pytest.mark.parametrize(
-    ("runtime", "handed"), [("containerd", "clients"), ("cri-o", "VIP and leadership")]
-)
+@pytest.mark.parametrize(("runtime", "handed"), [("containerd", "clients"), ("cri-o", "VIP")])
 def test_an_upgrade_moves_the_vip_only_if_the_new_runtime_ends_all_pods(tmp_path, runtime, handed):
     ran = plan(tmp_path, runtime, "1.35.0", r"^(@runs .*) 1\.36\.\d+$", r"\1 1.35.9")
     assert [step for step, _ in ran.changes if "hands over" in step] == [
-        f"Upgrade: {node} hands over {handed}" for node in NODES[:3]
+        f"Upgrade: {node} hands over {handed} and leadership" for node in NODES[:3]
     ]
 
 

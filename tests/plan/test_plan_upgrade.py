@@ -65,7 +65,7 @@ def test_control_planes_first_and_one_machine_at_a_time(tmp_path: Path) -> None:
     ran = plan(tmp_path, dict.fromkeys(NODES, BEFORE))
     assert ran.code == 0, ran.err
     of_plane = [
-        "X hands over clients",
+        "X hands over clients and leadership",
         "pods of X move away",
         "X, its version is kept",
         "X, kubeadm",

@@ -215,15 +215,6 @@ def test_leadership_moves_with_any_order_of_status_columns(three_voters: EtcdClu
     assert leader(three_voters) != first
 
 
-def test_leadership_stays_if_etcd_goes_on(three_voters):
-    first = leader(three_voters)
-    (machine,) = [m for m in three_voters.machines if m.address == first]
-    others = [m.address for m in three_voters.machines if m != machine]
-    (step,) = give_leadership_away._inner(first, others, keep_vip=True, keep_leader=True)
-    machine.does(step.get_raw_value())
-    assert leader(three_voters) == first
-
-
 def test_leadership_moves_before_a_machine_is_removed(three_voters: EtcdCluster) -> None:
     first = leader(three_voters)
     (machine,) = [m for m in three_voters.machines if m.address == first]
