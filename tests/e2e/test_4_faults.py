@@ -65,3 +65,5 @@ def test_a_fault(rig: Rig, report: Report, repeats: int, fault: Fault) -> None:
             # While the probe itself was blocked, it could not see whether one of the two had given
             # up the VIP.
             assert measured.shared_vip <= advert + 2 * PACE_S + BUSY_S + measured.blind
+        if fault.between and number + 1 < repeats:
+            fault.between(rig, measured.victim)

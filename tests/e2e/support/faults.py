@@ -55,6 +55,7 @@ class Fault:
     # the kind of machines on which the fault is measured
     machines: Literal["containers", "vms", "all"] = "containers"
     cni: str = ""  # measured only with this pod network
+    between: Act | None = None  # after a run, so that the next one finds the same machine
 
 
 def choose(rig: Rig, victim: Victim) -> str:
@@ -199,7 +200,9 @@ FAULTS = [
           lambda rig, machine: _change_cilium(rig), None, FAILOVER, cni="cilium", long=True),
     Fault("certificates-renewed",
           "the VIP holder, which is also etcd's leader, renews its certificates",
-          "holder+leader", lambda rig, machine: _renew(rig, machine), None, PLANNED, long=True),
+          "holder+leader", lambda rig, machine: _renew(rig, machine), None, PLANNED, long=True,
+          # kubelet doubles its pause before each restart of a container, until it restarts itself
+          between=_root("systemctl restart kubelet")),
     Fault("planned-move", "VIP and leadership are moved on purpose", "holder+leader",
           lambda rig, m: _move_away(rig, m), _root("\n".join(guard.serve_again())), PLANNED,
           long=True),
