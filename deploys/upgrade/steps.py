@@ -142,6 +142,7 @@ def upgrade_machine(run: Run, machine: Machine) -> None:
     programs = node.pin_artefacts(run.site, table.needed(run.site, machine))
     upgraded = _run_version(run, machine, version)
     keep_vip = not ends_pods(run.site, run.surveys[machine.name])  # HAProxy needs the pod network
+    # etcd's leadership must move: a new kubelet may give static pods other UIDs, and replace them.
     with turn(
         run, machine, "Upgrade", upgraded, evict=True, undo=way_back.PUT_BACK, keep_vip=keep_vip
     ):
