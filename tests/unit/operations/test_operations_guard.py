@@ -77,12 +77,13 @@ def test_the_clients_are_handed_over_with_or_without_the_vip(keep_vip):
 
 
 @pytest.mark.parametrize("late", ["etcd", "kube-apiserver"])
-def test_clients_come_back_after_the_restart(systemctl_calls, monkeypatch, late):
-    folder = systemctl_calls.parent
-    asked = f"echo asked >> {systemctl_calls}; [ $(grep -c asked {systemctl_calls}) -gt 1 ]"
+def test_clients_come_back_after_the_restart(machine, monkeypatch, late):
+    machine.program("systemctl", '#!/bin/sh\necho systemctl "$@" >> /calls\n')
+    asked = "echo asked >> /calls; [ $(grep -c asked /calls) -gt 1 ]"
     monkeypatch.setattr(guard.manifests, "as_declared", lambda name: asked if name == late else ":")
-    shell(f"PATH={folder}:$PATH\n" + "\n".join([*guard.await_restart(), *guard.serve_again()]))
-    assert systemctl_calls.read_text().splitlines()[:3] == [
+    (command,) = guard.take_clients._inner()
+    machine.does(command.get_raw_value())
+    assert machine.read("/calls").splitlines()[:3] == [
         *["asked"] * 2,
         "systemctl is-enabled -q keepalived",
     ]
