@@ -114,5 +114,5 @@ def upgrade_worker() -> Generator[StringCommand, None, None]:
 
 @operation()
 def restart(runtime: str) -> Generator[StringCommand, None, None]:
-    """Start the new container runtime and kubelet. Containers keep running."""
+    """Start the new container runtime and kubelet, which may replace the static pods."""
     yield StringCommand(or_put_back(f"systemctl restart {runtime} kubelet"))
