@@ -25,6 +25,10 @@ rm -f /etc/hosts /etc/resolv.conf
 # Not in /etc, where drift would report it.
 mkdir -p /usr/lib/systemd/system/ssh.service.d
 printf '[Service]\nSlice=user.slice\n' >/usr/lib/systemd/system/ssh.service.d/lab.conf
+# kubelet weighs its pods by the count of cores. On twelve threads they outweigh logins five times.
+# On two, with the default of 100, a deploy's commands would keep etcd waiting for a second.
+mkdir -p /usr/lib/systemd/system/user.slice.d
+printf '[Slice]\nCPUWeight=40\n' >/usr/lib/systemd/system/user.slice.d/lab.conf
 
 # Timers may be late, so that they share interrupts. All programs inherit this, those in pods too.
 # The short sleeps of Go programs otherwise cost five machines half a core of a slow VM.
