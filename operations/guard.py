@@ -12,7 +12,6 @@ from shlex import quote
 from pyinfra.api import StringCommand, operation
 
 from homelab.paths import COME_BACK, HAPROXY_SOCKET, OWN_BACKEND
-from operations import manifests
 from operations.etcd import all_sound, etcdctl, is_leader, next_leader
 from operations.step import step_script
 
@@ -33,8 +32,6 @@ STOP_SERVING = (
 ALONE_S = 900
 # A busy member may miss one question, and a refusal ends a run that has many turns.
 PATIENCE_S = 60
-# kubelet reads its manifests every 20 s, and gives an old pod 30 s to end.
-RESTART_S = 60
 
 
 def leave_script(
@@ -112,27 +109,7 @@ def step_aside() -> Generator[StringCommand, None, None]:
     yield StringCommand(step_script(*stop_serving()))
 
 
-def await_restart(seconds: int = RESTART_S) -> list[str]:
-    """Shell that waits until kubelet has replaced etcd and the API server, if their manifests have
-    changed: the old ones pass HAProxy's checks until they end. It never fails; a gate follows."""
-    restarted = " && ".join(
-        f"sh -c {quote(manifests.as_declared(name))}" for name in ("etcd", "kube-apiserver")
-    )
-    return [
-        f"end=$(($(date +%s) + {seconds}))",
-        f'until {{ {restarted}; }} >/dev/null 2>&1 || [ "$(date +%s)" -ge "$end" ]; do',
-        "  sleep 1",
-        "done",
-    ]
-
-
-@operation()
-def take_clients() -> Generator[StringCommand, None, None]:
-    """As :func:`come_back`, for a control plane that has kept the VIP."""
-    yield StringCommand(step_script(*await_restart(), *serve_again()))
-
-
 @operation()
 def come_back() -> Generator[StringCommand, None, None]:
-    """Start keepalived: the machine may hold the VIP again."""
+    """The machine may hold the VIP again, and its API server gets clients."""
     yield StringCommand(step_script(*serve_again()))

@@ -141,6 +141,8 @@ def upgrade_machine(run: Run, machine: Machine) -> None:
     version, versions = run.site.kubernetes.version, run.surveys[machine.name].kubernetes
     programs = node.pin_artefacts(run.site, table.needed(run.site, machine))
     upgraded = _run_version(run, machine, version)
+    if machine in derived.control_planes(run.site):
+        upgraded.insert(0, upgrade.static_pods_stay(machine.address))
     keep_vip = not ends_pods(run.site, run.surveys[machine.name])  # HAProxy needs the pod network
     # etcd's leadership must move: a new kubelet may give static pods other UIDs, and replace them.
     with turn(

@@ -10,10 +10,12 @@ from pathlib import Path
 
 import pytest
 
+from deploys.upgrade.operations import upgrade
 from facts.backup import Backups
 from facts.kubernetes.kubeadm_state import Kubeadm
 from facts.layer import APPLIED
 from homelab.versions import parse
+from operations.condition import with_limit
 from tests.plan import answers, plans
 from tests.plan.cli import Ran, save_kubeconfig
 from tests.unit.locks import VERSION
@@ -100,6 +102,10 @@ def test_control_planes_first_and_one_machine_at_a_time(tmp_path: Path) -> None:
     gates = [names.index(f"Upgrade: {machine}, gate") for machine in NODES]
     turns = [names.index(f"Stage: upgrade of {machine}") for machine in NODES]
     assert all(gate < turn for gate, turn in zip(gates, turns[1:], strict=False))
+    for machine in plans.site("lab").machines:
+        stay = with_limit(upgrade.static_pods_stay(machine.address))
+        is_asked = any(stay in command for command in ran.executed[machine.name])
+        assert is_asked == machine.name.startswith("cp")
     # all machines have the new files before the first one changes, and etcd's own change comes last
     assert names.index("Artefacts: binaries") < names.index("Artefacts: images") < turns[0]
     rolled = [names.index(f"Rolling: {machine}, control-plane") for machine in NODES[:3]]

@@ -17,6 +17,7 @@ from deploys.upgrade.operations.way_back import or_put_back
 from facts.backup import Backups
 from homelab import shell
 from homelab.documents import kept
+from operations.condition import Condition
 from operations.drain import run_on
 from operations.etcd import etcdctl
 from operations.kubeadm import KUBECTL
@@ -116,3 +117,13 @@ def upgrade_worker() -> Generator[StringCommand, None, None]:
 def restart(runtime: str) -> Generator[StringCommand, None, None]:
     """Start the new container runtime and kubelet, which may replace the static pods."""
     yield StringCommand(or_put_back(f"systemctl restart {runtime} kubelet"))
+
+
+def static_pods_stay(address: str) -> Condition:
+    """For a control plane after :func:`restart`. It comes first in a gate: until it is met, the
+    other conditions may see pods that are about to end."""
+    return Condition(
+        "the new kubelet keeps the static pods that run",
+        shell.script("deploys/upgrade/programs/static_pods_stay.sh", address=address),
+        "sudo journalctl -u kubelet -n 50; sudo crictl pods",
+    )

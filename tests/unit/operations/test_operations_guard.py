@@ -74,23 +74,3 @@ def test_the_clients_are_handed_over_with_or_without_the_vip(keep_vip):
     (command,) = guard.give_leadership_away._inner("10.0.0.1", ["10.0.0.2"], keep_vip)
     assert "disable server" in command.get_raw_value()
     assert ("systemctl stop keepalived" in command.get_raw_value()) != keep_vip
-
-
-@pytest.mark.parametrize("late", ["etcd", "kube-apiserver"])
-def test_clients_come_back_after_the_restart(machine, monkeypatch, late):
-    machine.program("systemctl", '#!/bin/sh\necho systemctl "$@" >> /calls\n')
-    asked = "echo asked >> /calls; [ $(grep -c asked /calls) -gt 1 ]"
-    monkeypatch.setattr(guard.manifests, "as_declared", lambda name: asked if name == late else ":")
-    (command,) = guard.take_clients._inner()
-    machine.does(command.get_raw_value())
-    assert machine.read("/calls").splitlines()[:3] == [
-        *["asked"] * 2,
-        "systemctl is-enabled -q keepalived",
-    ]
-
-
-def test_a_pod_that_never_restarts_is_left_to_the_gate(systemctl_calls, monkeypatch):
-    monkeypatch.setattr(guard.manifests, "as_declared", lambda name: "exit 1")
-    steps = [f"set -e; PATH={systemctl_calls.parent}:$PATH", *guard.await_restart(0)]
-    shell("\n".join([*steps, *guard.serve_again()]))
-    assert "systemctl start keepalived" in systemctl_calls.read_text()

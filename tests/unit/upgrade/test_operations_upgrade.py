@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
 
 from deploys.upgrade.operations import upgrade
@@ -31,3 +33,32 @@ def test_control_plane(machine: Machine, recorded: str, calls: str) -> None:
     called, _, options = machine.read("/calls").partition(" --skip-phases=addon")
     assert called == calls
     assert options.startswith(" --etcd-upgrade=false") == bool(calls)
+
+
+OLD, NEW, OTHER = "8518cb92df219a4e", "ea536159412df059", "f2c94893-c532-45e3-92ac-bed62c7a1e77"
+
+
+@pytest.mark.parametrize(
+    ("running", "wanted", "said"),
+    [
+        ([OLD, OTHER], [OLD], "it does"),
+        ([OLD], [NEW], f"it has yet to replace the pod with the UID {OLD}"),
+        ([NEW, OLD], [NEW], f"it has yet to replace the pod with the UID {OLD}"),
+        ([OLD], [], f"it has yet to replace the pod with the UID {OLD}"),
+        ([OTHER], [NEW], "no static pod runs"),
+        ([OLD], None, "refused"),
+        (None, [OLD], "refused"),
+    ],
+    ids=["same", "another UID", "both", "manifests unread", "none", "no kubelet", "no runtime"],
+)
+def test_the_gate_waits_for_a_kubelet_that_replaces_static_pods(machine, running, wanted, said):
+    labels = [{"labels": {"io.kubernetes.pod.uid": uid}} for uid in running or ()]
+    pods = [{"metadata": {"annotations": {"kubernetes.io/config.hash": u}}} for u in wanted or ()]
+    machine.write("/crictl", json.dumps({"containers": labels}, indent=2))
+    machine.write("/curl", json.dumps({"items": pods}, separators=(",", ":")))
+    for name, answer in (("crictl", running), ("curl", wanted)):
+        does = "echo refused >&2; exit 1" if answer is None else f"cat /{name}"
+        machine.program(name, f"#!/bin/sh\n{does}\n")
+    done = machine.sh(upgrade.static_pods_stay("10.0.0.1").probe)
+    assert (done.out + done.err).strip() == said
+    assert (done.code == 0) == (said == "it does")
