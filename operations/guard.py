@@ -12,7 +12,9 @@ from shlex import quote
 from pyinfra.api import StringCommand, operation
 
 from homelab.paths import COME_BACK, HAPROXY_SOCKET, OWN_BACKEND
+from operations.condition import Condition
 from operations.etcd import all_sound, etcdctl, is_leader, next_leader
+from operations.gate import wait_script
 from operations.step import step_script
 
 TIMER = COME_BACK
@@ -32,6 +34,8 @@ STOP_SERVING = (
 ALONE_S = 900
 # A busy member may miss one question, and a refusal ends a run that has many turns.
 PATIENCE_S = 60
+# kubelet reads its manifests every 20 s, and gives an old pod 30 s to end.
+RESTART_S = 60
 
 
 def leave_script(
@@ -110,6 +114,17 @@ def step_aside() -> Generator[StringCommand, None, None]:
 
 
 @operation()
+def take_clients(restarted: Sequence[Condition]) -> Generator[StringCommand, None, None]:
+    """As :func:`come_back`, for a control plane that has kept the VIP.
+
+    It first waits for ``restarted``, because the old etcd and API server pass HAProxy's checks
+    until kubelet ends them. It never fails: a gate follows, which may fail for another machine.
+    """
+    wait = quote(wait_script("restart", restarted, RESTART_S))
+    yield StringCommand(step_script(f"sh -c {wait} 2>/dev/null || :", *serve_again()))
+
+
+@operation()
 def come_back() -> Generator[StringCommand, None, None]:
-    """The machine may hold the VIP again, and its API server gets clients."""
+    """Start keepalived: the machine may hold the VIP again."""
     yield StringCommand(step_script(*serve_again()))

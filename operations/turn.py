@@ -87,6 +87,11 @@ def turn(
     yield
     if balances and not keep_vip:
         guard.come_back(name=f"{title}: {machine.name} may hold the VIP again")
+    elif balances and _has_peers(run, machine):
+        guard.take_clients(
+            name=f"{title}: {machine.name} takes clients again",
+            restarted=[*more, *conditions.static_pods_current()],
+        )
     gate.pass_gate(
         name=f"{title}: {machine.name}, gate",
         gate=f"{machine.name} is back",
@@ -94,9 +99,6 @@ def turn(
         seconds=site.timings.gate_s if is_member else NO_MEMBER_S,
         undo=undo,
     )
-    if balances and keep_vip and _has_peers(run, machine):
-        # After the gate: the old etcd and API server pass HAProxy's checks until kubelet ends them.
-        guard.come_back(name=f"{title}: {machine.name} takes clients again")
     if evict and accept:
         drain.accept_pods(
             name=f"{title}: {machine.name} takes pods again",

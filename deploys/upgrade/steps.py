@@ -83,7 +83,12 @@ def check_control_plane(run: Run) -> None:
     gate.pass_gate(
         name="Upgrade: gate of every control plane",
         gate="control plane before the upgrade",
-        conditions=[conditions.manifests_exist(), *conditions.static_pods(run.site)],
+        conditions=[
+            conditions.manifests_exist(),
+            # A kubelet that does not answer this would fail the gate after its upgrade.
+            upgrade.static_pods_stay(),
+            *conditions.static_pods(run.site),
+        ],
         seconds=run.site.timings.gate_s,
         undo=way_back.PUT_BACK,
     )
@@ -142,7 +147,7 @@ def upgrade_machine(run: Run, machine: Machine) -> None:
     programs = node.pin_artefacts(run.site, table.needed(run.site, machine))
     upgraded = _run_version(run, machine, version)
     if machine in derived.control_planes(run.site):
-        upgraded.insert(0, upgrade.static_pods_stay(machine.address))
+        upgraded.insert(0, upgrade.static_pods_stay())
     keep_vip = not ends_pods(run.site, run.surveys[machine.name])  # HAProxy needs the pod network
     # etcd's leadership must move: a new kubelet may give static pods other UIDs, and replace them.
     with turn(

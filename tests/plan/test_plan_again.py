@@ -50,9 +50,8 @@ def test_a_changed_setting_is_applied_to_one_control_plane_at_a_time(tmp_path: P
     gates = [names.index(f"Rolling: {m}, gate") for m in ("cp1", "cp2", "cp3")]
     stages = [names.index(f"Stage: rolling change of {m}") for m in ("cp1", "cp2", "cp3")]
     assert [*zip(stages, gates, strict=True)] == sorted(zip(stages, gates, strict=True))
-    clients = [names.index(f"Rolling: {m} takes clients again") for m in ("cp1", "cp2", "cp3")]
-    assert gates[0] < clients[0] < stages[1]
-    assert gates[1] < clients[1] < stages[2]
+    assert gates[0] < stages[1]
+    assert gates[1] < stages[2]
     # Otherwise two of three members could be down at the same time, which breaks the quorum. cp1 is
     # left out, because it also checks etcd at the end of the run.
     for condition in conditions.etcd_healthy(3):

@@ -102,10 +102,10 @@ def test_control_planes_first_and_one_machine_at_a_time(tmp_path: Path) -> None:
     gates = [names.index(f"Upgrade: {machine}, gate") for machine in NODES]
     turns = [names.index(f"Stage: upgrade of {machine}") for machine in NODES]
     assert all(gate < turn for gate, turn in zip(gates, turns[1:], strict=False))
-    for machine in plans.site("lab").machines:
-        stay = with_limit(upgrade.static_pods_stay(machine.address))
-        is_asked = any(stay in command for command in ran.executed[machine.name])
-        assert is_asked == machine.name.startswith("cp")
+    stay = with_limit(upgrade.static_pods_stay())
+    for machine in NODES:
+        asked = {command for command in ran.executed[machine] if stay in command}
+        assert len(asked) == (2 if machine.startswith("cp") else 0)  # before and after
     # all machines have the new files before the first one changes, and etcd's own change comes last
     assert names.index("Artefacts: binaries") < names.index("Artefacts: images") < turns[0]
     rolled = [names.index(f"Rolling: {machine}, control-plane") for machine in NODES[:3]]

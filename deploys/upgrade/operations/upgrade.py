@@ -119,11 +119,11 @@ def restart(runtime: str) -> Generator[StringCommand, None, None]:
     yield StringCommand(or_put_back(f"systemctl restart {runtime} kubelet"))
 
 
-def static_pods_stay(address: str) -> Condition:
-    """For a control plane after :func:`restart`. It comes first in a gate: until it is met, the
-    other conditions may see pods that are about to end."""
+def static_pods_stay() -> Condition:
+    """For a control plane. After :func:`restart` it must be the first condition of a gate: until
+    it is met, the others may see pods that are about to end."""
     return Condition(
-        "the new kubelet keeps the static pods that run",
-        shell.script("deploys/upgrade/programs/static_pods_stay.sh", address=address),
+        "kubelet keeps the static pods that run",
+        shell.script("deploys/upgrade/programs/static_pods_stay.sh"),
         "sudo journalctl -u kubelet -n 50; sudo crictl pods",
     )

@@ -27,6 +27,7 @@ mkdir -p /usr/lib/systemd/system/ssh.service.d
 printf '[Service]\nSlice=user.slice\n' >/usr/lib/systemd/system/ssh.service.d/lab.conf
 # kubelet weighs its pods by the count of cores. On twelve threads they outweigh logins five times.
 # On two, with the default of 100, a deploy's commands would keep etcd waiting for a second.
+# With 40, pods on two cores outweigh logins five times in cgroup v1, and twice in v2.
 mkdir -p /usr/lib/systemd/system/user.slice.d
 printf '[Slice]\nCPUWeight=40\n' >/usr/lib/systemd/system/user.slice.d/lab.conf
 

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from operations import guard
+from operations.condition import Condition
 from tests.unit.documents.document_sites import shell
 from tests.unit.operations.sandbox import Machine
 
@@ -74,3 +75,21 @@ def test_the_clients_are_handed_over_with_or_without_the_vip(keep_vip):
     (command,) = guard.give_leadership_away._inner("10.0.0.1", ["10.0.0.2"], keep_vip)
     assert "disable server" in command.get_raw_value()
     assert ("systemctl stop keepalived" in command.get_raw_value()) != keep_vip
+
+
+def test_clients_come_back_after_the_restart(machine):
+    machine.program("systemctl", '#!/bin/sh\necho systemctl "$@" >> /calls\n')
+    late = Condition("late", "echo asked >> /calls; [ $(grep -c asked /calls) -gt 2 ]", ":")
+    (command,) = guard.take_clients._inner([late])
+    machine.does(command.get_raw_value())
+    calls = machine.read("/calls").splitlines()
+    assert calls[:3] == ["asked"] * 3
+    assert "systemctl start keepalived" in calls
+
+
+def test_a_pod_that_never_restarts_is_left_to_the_gate(machine, monkeypatch):
+    machine.program("systemctl", '#!/bin/sh\necho systemctl "$@" >> /calls\n')
+    monkeypatch.setattr(guard, "RESTART_S", 0)
+    (command,) = guard.take_clients._inner([Condition("never", "false", ":")])
+    machine.does(command.get_raw_value())
+    assert "systemctl start keepalived" in machine.read("/calls")

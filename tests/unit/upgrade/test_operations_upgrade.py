@@ -59,6 +59,6 @@ def test_the_gate_waits_for_a_kubelet_that_replaces_static_pods(machine, running
     for name, answer in (("crictl", running), ("curl", wanted)):
         does = "echo refused >&2; exit 1" if answer is None else f"cat /{name}"
         machine.program(name, f"#!/bin/sh\n{does}\n")
-    done = machine.sh(upgrade.static_pods_stay("10.0.0.1").probe)
+    done = machine.sh(upgrade.static_pods_stay().probe)
     assert (done.out + done.err).strip() == said
     assert (done.code == 0) == (said == "it does")
