@@ -85,8 +85,10 @@ def verify_cluster(run: Run) -> None:
 
 
 def traffic_test(run: Run) -> tuple[str, str]:
-    """--parallel 1 is for machines that share a processor, where many new pods starve etcd."""
-    return traffic_script(run.site, config.PARALLEL == 1 and len(run.members) > 1)
+    """On machines that share a processor, many new pods starve etcd. --parallel 1 is for these.
+    An upgrade takes minutes for each machine, so it can always spend the few seconds more."""
+    in_turns = config.PARALLEL == 1 or bool(run.outdated)
+    return traffic_script(run.site, in_turns and len(run.members) > 1)
 
 
 def require_traffic_test(run: Run) -> None:
