@@ -106,7 +106,6 @@ def test_control_planes_first_and_one_machine_at_a_time(tmp_path: Path) -> None:
     for machine in NODES:
         asked = {command for command in ran.executed[machine] if stay in command}
         assert len(asked) == (2 if machine.startswith("cp") else 0)  # before and after
-    assert any("in_turns=yes" in command for command in ran.executed["cp1"])
     # all machines have the new files before the first one changes, and etcd's own change comes last
     assert names.index("Artefacts: binaries") < names.index("Artefacts: images") < turns[0]
     rolled = [names.index(f"Rolling: {machine}, control-plane") for machine in NODES[:3]]

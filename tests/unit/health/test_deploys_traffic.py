@@ -6,6 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from deploys.health import steps
 from deploys.health.documents import OUTSIDE, traffic_script
 from deploys.health.operations import health
 from tests.unit.documents.document_sites import lab
@@ -74,3 +75,15 @@ def test_in_turns_the_replacement_of_a_failed_pod_starts_too(sandbox):
     machine.does(*traffic_script(lab(), in_turns=True))
     wanted = [f"{verb} {pod}" for pod in "abc" for verb in ("patch", "wait")]
     assert machine.read("/run/asked").splitlines() == wanted
+
+
+@pytest.mark.parametrize(
+    ("parallel", "outdated", "members", "in_turns"),
+    [(5, 0, 5, False), (1, 0, 5, True), (5, 2, 5, True), (1, 1, 1, False)],
+)
+def test_when_the_pods_take_turns(monkeypatch, parallel, outdated, members, in_turns):
+    site = lab()
+    monkeypatch.setattr(steps, "config", SimpleNamespace(PARALLEL=parallel))
+    machines = site.machines
+    run = SimpleNamespace(site=site, outdated=machines[:outdated], members=machines[:members])
+    assert steps.traffic_test(run) == traffic_script(site, in_turns)
