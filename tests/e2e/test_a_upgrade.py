@@ -35,7 +35,8 @@ OLD_AGAIN_S = 300
 
 
 @pytest.fixture(scope="module", autouse=True)
-def newer(rig: Rig) -> str:
+def newer(rig: Rig, report: Report) -> str:
+    """``report`` comes first, because its table names the version from before the upgrade."""
     return declare_newer(rig)
 
 
