@@ -19,6 +19,7 @@ CALICO_VXLAN = 4789
 CILIUM_HEALTH = 9879  # of its agent
 MESH_PORT, MESH_NODE_PORT = 8379, 32379  # of the mesh's API server: on the VIP, and behind it
 PROXY_HEALTH = 10256  # of kube-proxy, or of Cilium in its place
+KUBELET = 10250
 
 Protocol = Literal["tcp", "udp", "icmp", "vrrp", "esp", "any"]
 
@@ -172,7 +173,7 @@ def _balancer(site: Site, machine: Machine) -> Iterator[Port]:
 
 
 def _node(site: Site) -> Iterator[Port]:
-    yield _port("tcp", 10250, "nodes pods", "kubelet", "logs, exec, metrics")
+    yield _port("tcp", KUBELET, "nodes pods", "kubelet", "logs, exec, metrics")
     yield _port("tcp", 10248, "local", "kubelet", "health")
     # Node ports are translated before the input chain, so the firewall closes them in prerouting.
     sources = "nodes pods subnet" if node_ports_on_wire(site) else "nodes pods"

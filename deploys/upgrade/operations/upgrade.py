@@ -17,6 +17,7 @@ from deploys.upgrade.operations.way_back import or_put_back
 from facts.backup import Backups
 from homelab import shell
 from homelab.documents import kept
+from homelab.site import ports
 from operations.condition import Condition
 from operations.drain import run_on
 from operations.etcd import etcdctl
@@ -124,6 +125,6 @@ def static_pods_stay() -> Condition:
     it is met, the others may see pods that are about to end."""
     return Condition(
         "kubelet keeps the static pods that run",
-        shell.script("deploys/upgrade/programs/static_pods_stay.sh"),
+        shell.script("deploys/upgrade/programs/static_pods_stay.sh", port=ports.KUBELET),
         "sudo journalctl -u kubelet -n 50; sudo crictl pods",
     )

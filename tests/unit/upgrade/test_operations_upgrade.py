@@ -58,7 +58,8 @@ def test_the_gate_waits_for_a_kubelet_that_replaces_static_pods(machine, running
     machine.write("/curl", json.dumps({"items": pods}, separators=(",", ":")))
     for name, answer in (("crictl", running), ("curl", wanted)):
         does = "echo refused >&2; exit 1" if answer is None else f"cat /{name}"
-        machine.program(name, f"#!/bin/sh\n{does}\n")
+        machine.program(name, f"#!/bin/sh\necho $* >> /asked\n{does}\n")
     done = machine.sh(upgrade.static_pods_stay().probe)
     assert (done.out + done.err).strip() == said
     assert (done.code == 0) == (said == "it does")
+    assert " https://127.0.0.1:10250/pods\n" in machine.read("/asked")
