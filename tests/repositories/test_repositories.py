@@ -136,7 +136,7 @@ def test_sftp(rack, boot):
     rack.deploy(declared.replace("/1", "/2"), "RESTIC_PASSWORD=one\nVOLUMES_PASSWORD=two\n")
 
 
-def test_s3(weed, rack):
+def test_s3(weed, rack, boot):
     declared, text = from_manual("S3")
     keys = credentials.values(text)
     secrets = {
@@ -151,15 +151,17 @@ def test_s3(weed, rack):
         }
         for name, secret in secrets.items()
     ]
-    (rack.home / "s3.json").write_text(json.dumps({"identities": identities}))
-    rack.here(
-        f"mkdir data; setsid {weed} server -dir=data -ip=127.0.0.1 -s3.config=s3.json "
+    nas = boot("nas")  # SeaweedFS writes to /tmp, which is read-only outside of a machine
+    rack.here(f"cp {weed} {nas.root}/usr/bin")
+    nas.does("cat >s3.json", stdin=json.dumps({"identities": identities}))
+    nas.does(
+        "mkdir data; setsid weed server -dir=data -ip=127.0.0.1 -s3.config=s3.json "
         f"{seaweedfs.OPTIONS} >log 2>&1 </dev/null &"
     )
     server = "http://127.0.0.1:8333"
     wait_until(lambda: rack.sandbox.run("curl", server).code == 0, "SeaweedFS answers", 120)
     buckets = r"printf 's3.bucket.create -name %s\n' cluster volumes"
-    rack.here(f"{buckets} | {weed} shell -master=127.0.0.1:9333")
+    nas.does(f"{buckets} | weed shell -master=127.0.0.1:9333")
     rack.deploy(declared, PASSWORD + text)
 
     own = json.loads(rack.worker.does(f"cat {VOLUMES_FOLDER}/credentials.json"))["variables"]
