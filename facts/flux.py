@@ -110,9 +110,8 @@ class FluxState(FactBase[Flux]):
         return parse_output("flux", parse, output)
 
 
-def ask_readiness() -> str:
-    """Shell for :func:`parse_readiness`. It prints whole objects, so it is not for the reader."""
-    return api.gets({"all": f"/apis/{VERSIONS['Kustomization']}/kustomizations?{_PAGE}"})
+# For parse_readiness. The answer has whole objects, so it is not for the reader.
+READINESS = f"/apis/{VERSIONS['Kustomization']}/kustomizations?{_PAGE}"
 
 
 def parse_readiness(output: list[str]) -> dict[str, str]:

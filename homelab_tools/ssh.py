@@ -8,6 +8,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
+from subprocess import PIPE
 from typing import TypeVar
 
 from homelab.escape import make_visible
@@ -75,14 +76,17 @@ def command(login: Login, remote: str) -> list[str]:
     return ["ssh", *UNATTENDED, *KEY_EXCHANGE, *login.words(), marked(remote)]
 
 
-def run(login: Login, script: str, seconds: float | None, as_root: bool = True) -> Reply:
-    """The script goes by standard input, and the login shell's greeting is dropped."""
+def run(
+    login: Login, script: str, seconds: float | None, as_root: bool = True, once_in: float = 0
+) -> Reply:
+    """The script goes by standard input, and the login shell's greeting is dropped.
+
+    ``once_in``: further seconds if the login has succeeded within ``seconds``.
+    """
     shell = "sudo -n sh" if as_root and login.user != "root" else "sh"
     try:
-        done = subprocess.run(
-            command(login, f"env LC_ALL=C {shell}"),
-            input=f"{{\n{script}\n}} </dev/null\n".encode(), capture_output=True, timeout=seconds,
-        )  # fmt: skip
+        words = command(login, f"env LC_ALL=C {shell}")
+        done = _complete(words, f"{{\n{script}\n}} </dev/null\n".encode(), seconds, once_in)
     except subprocess.TimeoutExpired as late:
         return Reply(_text(late.stdout), NO_ANSWER)
     except FileNotFoundError:
@@ -94,6 +98,21 @@ def run(login: Login, script: str, seconds: float | None, as_root: bool = True) 
     why = errors.strip().rpartition("\n")[2] or f"exit code {done.returncode}"
     refused = done.returncode == NO_LOGIN and "Permission denied" in why
     return Reply(_text(done.stdout), make_visible(why), refused)
+
+
+def _complete(
+    words: list[str], text: bytes, seconds: float | None, once_in: float
+) -> subprocess.CompletedProcess[bytes]:
+    with subprocess.Popen(words, stdin=PIPE, stdout=PIPE, stderr=PIPE) as ssh:
+        try:
+            output, errors = ssh.communicate(text, seconds)
+        except subprocess.TimeoutExpired as late:
+            if not (once_in and late.stdout):  # the mark is the first output of a login
+                raise
+            output, errors = ssh.communicate(timeout=once_in)
+        finally:
+            ssh.kill()
+    return subprocess.CompletedProcess(words, ssh.returncode, output, errors)
 
 
 def on_all(work: Callable[[T], R], items: Sequence[T]) -> list[R]:

@@ -18,7 +18,11 @@ from homelab_tools.exits import Exit
 @json_option
 @flag("--all everything", "Every machine, and no line is cut.")
 @value(
-    "--wait", "SECONDS", "For the machines' answers. Default: 2.", click.IntRange(1, 600), default=2
+    "--wait",
+    "SECONDS",
+    "For each machine's login, and again for its answers. Default: 2.",
+    click.IntRange(1, 600),
+    default=2,
 )
 def command(inventory: Path, as_json: bool, everything: bool, wait: int) -> int:
     """Show the health of the cluster on one screen.

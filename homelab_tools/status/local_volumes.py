@@ -1,11 +1,12 @@
-"""Print which workloads each node's local volumes tie to it. It runs on a control plane, and only
-names leave it."""
+"""Print which workloads each node's local volumes tie to it, after the answers of ``api_get``. It
+runs on a control plane. Of the pods and volumes, only names leave it."""
 
 import json
 from collections.abc import Iterator
 from typing import Any
 
 from facts.kubernetes.api_get import connection, get_pages
+from facts.kubernetes.api_get import main as print_answers
 
 VOLUMES = "/api/v1/persistentvolumes?limit=200"
 PODS = "/api/v1/pods?limit=200&fieldSelector=status.phase!%3DSucceeded,status.phase!%3DFailed"
@@ -30,8 +31,9 @@ def workload(about: Object) -> str:
     return f"{about['namespace']}/{next(owners, about['name']).removesuffix(f'-{template}')}"
 
 
-def main(kubeconfig: str, storage_class: str) -> None:
+def main(kubeconfig: str, storage_class: str, seconds: str, *requests: str) -> None:
     """A PVC that no pod uses is named itself."""
+    print_answers(kubeconfig, seconds, *requests)  # first, because the list of pods may be long
     link = connection(kubeconfig)
     claims = dict(places(get_pages(link, VOLUMES)["items"], storage_class))
     users: dict[str, list[str]] = {}
@@ -43,4 +45,4 @@ def main(kubeconfig: str, storage_class: str) -> None:
     tied: dict[str, list[str]] = {}
     for claim, node in claims.items():
         tied.setdefault(node, []).extend(users.get(claim, [f"{claim} (PVC)"]))
-    print(json.dumps(tied))
+    print(f"@@ask tied\n{json.dumps(tied)}\n@@answer 0")

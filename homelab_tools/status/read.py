@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 import gzip
-import json
 import math
 import shlex
 import time
@@ -18,7 +17,7 @@ from deploys.backup.volumes.claims import CLASS
 from deploys.fencing.programs import etcd, state
 from facts import ceph, flux, jobs
 from facts.access.rbac import PATHS
-from facts.kubernetes import api, api_get, certificates, nodes
+from facts.kubernetes import api_get, certificates, nodes
 from facts.kubernetes.etcd import local_etcdctl
 from facts.kubernetes.kubectl import ADMIN
 from facts.networking import bonds
@@ -32,7 +31,8 @@ from homelab_tools.status.etcd import role
 
 WORKLOADS = ("deployments", "statefulsets", "daemonsets")
 MALFORMED = (ValueError, LookupError, TypeError, AttributeError, EOFError, OSError, zlib.error)
-Question = tuple[str, Callable[[list[str]], Any]]
+Parser = Callable[[list[str]], Any]
+Question = tuple[str, Parser]
 
 
 @dataclass(frozen=True)
@@ -54,16 +54,19 @@ class Seen:
 
 
 def read(site: Site, seconds: float) -> dict[str, Seen]:
-    """By the machine's name."""
+    """By the machine's name. Each has ``seconds`` for the login, and then as many for its answers:
+    a slow login must not look like an API that is down."""
+    limit = math.ceil(seconds)
+    asked = {machine.name: questions_for(site, machine, limit) for machine in site.machines}
     end = time.monotonic() + seconds
 
-    def one(machine: Machine) -> Seen:
-        asked = questions_for(site, machine, math.ceil(seconds))
+    def ask(machine: Machine) -> ssh.Reply:
         login = ssh.login_of(machine, seconds / 8)  # it may try six times
-        reply = ssh.run(login, script(asked, math.ceil(seconds)), max(end - time.monotonic(), 0))
-        return parse(asked, reply)
+        left = max(end - time.monotonic(), 0)
+        return ssh.run(login, script(asked[machine.name], limit), left, once_in=limit)
 
-    return dict(zip((m.name for m in site.machines), ssh.on_all(one, site.machines), strict=True))
+    replies = zip(asked, ssh.on_all(ask, site.machines), strict=True)
+    return {name: parse(asked[name], reply) for name, reply in replies}
 
 
 def questions_for(site: Site, machine: Machine, seconds: int) -> dict[str, Question]:
@@ -76,24 +79,35 @@ def questions_for(site: Site, machine: Machine, seconds: int) -> dict[str, Quest
         ctl = local_etcdctl(seconds=seconds)
         asked["etcd"] = questions({"etcd": f"{ctl} endpoint status"}, seconds), _member
         asked["quorum"] = questions({"etcd": f"{ctl} endpoint health"}, seconds), _quorum
-        asked["nodes"] = nodes.Nodes().command(), nodes.parse
-        asked["workloads"] = api.gets({k: f"/apis/apps/v1/{k}" for k in WORKLOADS}), _workloads
-        tied = python_command(local_volumes.__name__, ADMIN, CLASS, imports=[api_get.__name__])
-        asked["tied"] = tied, lambda output: json.loads(output[0])
+        asked |= _of_api(site, seconds)
         if power_switches.declared(site):
             get = f"{ctl} get {etcd.PREFIX}{state.NAME}"
             asked["verified"] = questions({"etcd": get}, seconds), _verified
-        if site.platform and site.platform.repository and site.platform.tool == gitops.FLUX:
-            asked["applications"] = flux.ask_readiness(), flux.parse_readiness
-        elif site.platform and site.platform.repository:
-            asked["applications"] = api.gets({"all": PATHS["applications"]}), _applications
         if derived.has_ceph(site):
             asked["storage"] = ceph.CephState().command(("health",)), ceph.parse
     return asked
 
 
+def _of_api(site: Site, seconds: int) -> dict[str, Question]:
+    """They share one command, because Python's start takes longer than all requests."""
+    paths = {**nodes.PATHS, **{kind: f"/apis/apps/v1/{kind}" for kind in WORKLOADS}}
+    parsers: dict[str, Parser] = {"nodes": nodes.parse, "workloads": _workloads, "tied": _tied}
+    if site.platform and site.platform.repository and site.platform.tool == gitops.FLUX:
+        paths["all"], parsers["applications"] = flux.READINESS, flux.parse_readiness
+    elif site.platform and site.platform.repository:
+        paths["all"], parsers["applications"] = PATHS["applications"], _applications
+    words = (ADMIN, CLASS, str(seconds), *(f"{name}={path}" for name, path in paths.items()))
+    command = python_command(local_volumes.__name__, *words, imports=[api_get.__name__])
+    return {field: (command, parser) for field, parser in parsers.items()}
+
+
+def _names(asked: Mapping[str, Question]) -> dict[str, str]:
+    """Each command once, with the name under which it answers."""
+    return {command: name for name, (command, _) in asked.items()}
+
+
 def script(asked: Mapping[str, Question], seconds: int) -> str:
-    calls = (shlex.join(["answer", name, command]) for name, (command, _) in asked.items())
+    calls = (shlex.join(["answer", name, command]) for command, name in _names(asked).items())
     head = shell.script("homelab_tools/status/ask.sh", seconds=seconds)
     return "\n".join([head, "echo up", *calls, "wait"])
 
@@ -103,10 +117,10 @@ def parse(asked: Mapping[str, Question], reply: ssh.Reply) -> Seen:
     lines = [line.partition(" ") for line in reply.output.splitlines()]
     if ("up", "", "") not in lines:
         return Seen(silent=reply.failure or "the login runs no commands")
-    found = {}
-    for name, (_, parser) in asked.items():
+    found, names = {}, _names(asked)
+    for name, (command, parser) in asked.items():
         with suppress(*MALFORMED):
-            packed = base64.b64decode("".join(text for of, _, text in lines if of == name))
+            packed = base64.b64decode("".join(t for of, _, t in lines if of == names[command]))
             if text := gzip.decompress(packed).decode(errors="replace"):
                 found[name] = parser(text.splitlines())
     return Seen(**found)
@@ -144,6 +158,10 @@ def _applications(output: list[str]) -> dict[str, str]:
         good = {"Healthy", "Synced", "Suspended"}  # the last: stopped on purpose, such as a VM
         found[item["metadata"]["name"]] = " ".join(sorted(words - good))
     return found
+
+
+def _tied(output: list[str]) -> Any:
+    return answers(output)["tied"].json()
 
 
 def _verified(output: list[str]) -> dict[str, str]:

@@ -10,7 +10,8 @@ import pytest
 from deploys.platform import tool
 from deploys.platform.drift.flux import cluster_findings
 from deploys.platform.flux import operations, steps
-from facts.flux import NAME, FluxState, ask_readiness, parse_readiness
+from facts.flux import NAME, READINESS, FluxState, parse_readiness
+from facts.kubernetes.api import gets
 from homelab.artefacts import table
 from homelab.site import Platform
 from homelab.site.model import Lock
@@ -122,7 +123,8 @@ def test_it_gets_the_repository_and_the_deploy_waits_for_one_sync(cluster):
         return plane.sh(steps.was_ready("Kustomization").probe).code == 0
 
     def readiness():
-        return parse_readiness(plane.does(ask_readiness()).splitlines())[f"{NAME}/{NAME}"]
+        output = plane.does(gets({"all": READINESS}))
+        return parse_readiness(output.splitlines())[f"{NAME}/{NAME}"]
 
     assert plane.sh(steps.was_ready("GitRepository").probe).code == 1
     assert readiness() == "Unknown"
