@@ -21,8 +21,11 @@ from operations.pyinfra_inside import own_steps
 from operations.pyinfra_inside.own_steps import Commands
 
 # Arguments with which a stock operation always runs a command. Drift compares the rest.
-ACTIONS = ("restarted", "reloaded", "daemon_reload", "touch", "update", "upgrade", "clean")
+ACTIONS = ("restarted", "reloaded", "daemon_reload", "touch", "update", "upgrade", "clean",
+           "latest", "requirements", "update_submodules")  # fmt: skip
 ACTIONS_OF = {"service": ("command",), "put": ("force",), "download": ("force",)}
+# Stock operations that always run, although pyinfra marks them as idempotent.
+ALWAYS = ("gpg.dearmor", "pipx.upgrade_all", "uv.tools_upgrade_all")
 UNGUARDED = "this operation would reboot all machines at once; use guarded.reboot(after=…)"
 
 
@@ -77,11 +80,13 @@ class Script:
         if (module, operation.__name__) == ("pyinfra.operations.server", "reboot"):
             raise DeployError(UNGUARDED)
         if self.compares and module.startswith("pyinfra.operations."):
-            for action in (*ACTIONS, *ACTIONS_OF.get(operation.__name__, ())):
+            own = inspect.signature(operation).parameters  # other keywords: a template's variables
+            for action in own.keys() & {*ACTIONS, *ACTIONS_OF.get(operation.__name__, ())}:
                 keywords.pop(action, None)
         places = self._places(traceback.walk_stack(inspect.currentframe()))
         place = places[0] if places else self.name
-        self.steps.append(Step("", name, place, vars(operation)["is_idempotent"]))
+        always = f"{module.removeprefix('pyinfra.operations.')}.{operation.__name__}" in ALWAYS
+        self.steps.append(Step("", name, place, vars(operation)["is_idempotent"] and not always))
         return f"{place}: {name}", zlib.crc32(" ".join(places).encode())
 
     def _receive(self, request: pending.Request) -> None:

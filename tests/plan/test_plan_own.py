@@ -233,6 +233,35 @@ def test_own_modules_extend_the_packages_and_drift_runs_no_operation(owner):
     assert written == {"2": "", "a": "beside the deploy", "b": "in files"}
 
 
+def test_drift_keeps_a_variable_of_a_template_that_has_the_name_of_an_action(owner):
+    text = f"""{IMPORTS}if host.name == "w1":
+    files.template("files/a.j2", "/srv/own/same", upgrade="daily")
+    files.template("files/a.j2", "/srv/own/other", upgrade="never", name="other")
+"""
+    owner.write({"a.py": text, "files/a.j2": "{{ upgrade }}"}, "a.py")
+    owner.file("w1", "/srv/own").mkdir(parents=True)
+    for name in ("same", "other"):
+        owner.file("w1", f"/srv/own/{name}").write_text("daily")
+    assert {*findings(owner.drift(code=2))} == {"own.operation/w1/a.py:-other"}
+
+
+def test_what_pyinfra_calls_idempotent_but_always_runs_is_no_finding(owner):
+    text = f"""{IMPORTS}from pyinfra.operations import gpg, pip, pipx, uv
+if host.name == "w1":
+    pip.packages("tool", latest=True, pip="/srv/own/pip", name="present")
+    pip.packages("other", latest=True, pip="/srv/own/pip", name="missing")
+    pip.packages(requirements="/srv/own/list", name="list")
+    gpg.dearmor("/srv/own/key.asc", "/srv/own/key.gpg")
+    pipx.upgrade_all()
+    uv.tools_upgrade_all()
+"""
+    owner.write({"a.py": text}, "a.py")
+    (pip := owner.file("w1", "/srv/own/pip")).parent.mkdir(parents=True)
+    pip.write_text("#!/bin/sh\necho tool==1.0\n")
+    pip.chmod(0o755)
+    assert {*findings(owner.drift(code=2))} == {"own.operation/w1/a.py:-missing"}
+
+
 BROKEN = {
     "syntax": ("x = (", "a.py:3: SyntaxError"),
     "import": ("import facts.nothing", "a.py:3: ModuleNotFoundError: No module named"),
