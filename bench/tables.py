@@ -13,10 +13,11 @@ from statistics import median
 
 from bench import results, volumes
 from bench.results import FOLDER
+from homelab_tools.probe.clients import FIXED_RATE
 from homelab_tools.probe.results import MAIN, NOT_SEEN_S, Fault, as_markdown, from_json, missed_aims
 
 PAGE = FOLDER.parent / "project/figures.md"
-CLIENTS = ("reads", "writes", "ingress")
+CLIENTS = ("reads", FIXED_RATE, "writes", "ingress")
 
 
 def details(file: Path) -> str:
@@ -45,10 +46,11 @@ def _cell(fault: Fault, figure: str) -> str:
 def _faults(name: str, *wanted: str) -> str:
     """The wanted faults, and each one that misses a target."""
     faults = from_json((FOLDER / f"{name}.json").read_text()).faults
-    lines = [f"|fault|runs|{'|'.join(CLIENTS)}|", "|---" * (2 + len(CLIENTS)) + "|"]
+    shown = [name for name in CLIENTS if any(name in run for one in faults for run in one.runs)]
+    lines = [f"|fault|runs|{'|'.join(shown)}|", "|---" * (2 + len(shown)) + "|"]
     for one in faults:
         if one.name in wanted or missed_aims(one):
-            cells = "|".join(_cell(one, figure) for figure in CLIENTS)
+            cells = "|".join(_cell(one, figure) for figure in shown)
             lines.append(f"|{one.title}|{len(one.runs)}|{cells}|")
     missed = sum(bool(missed_aims(one)) for one in faults)
     return "\n".join([*lines, "", f"Targets are missed in {missed} of {len(faults)} experiments."])

@@ -66,6 +66,7 @@ def _pace(every: float, timeout: float) -> Decorator:
 
 _address = click.option("--address", required=True, help="The VIP.")
 _kubeconfig = click.option("--kubeconfig", type=Path, metavar="FILE", required=True)
+_run = click.option("--run", required=True, help="Label of the objects that this run writes.")
 
 
 @_probe("vip", _address, click.option("--port", type=int, required=True), _pace(0.05, 0.5))
@@ -102,11 +103,19 @@ def _dns(server: str, name: str, **pace: float) -> None:
 
 
 @_probe("writes", _address, _kubeconfig, _pace(0.1, 1.0))
-@click.option("--run", required=True, help="Label of the objects that this run writes.")
+@_run
 def _writes(address: str, kubeconfig: Path, run: str, every: float, timeout: float) -> None:
     """Write through the VIP, and record what was acknowledged."""
     api = Api(from_kubeconfig(kubeconfig), address, timeout=timeout)
     writes.keep_writing(api, run, every, sys.stdout)
+
+
+@_probe("fixed-rate", _address, _kubeconfig, _pace(0.1, 3.0))
+@_run
+def _fixed_rate(address: str, kubeconfig: Path, run: str, every: float, timeout: float) -> None:
+    """Write like `writes`, but without waiting for earlier writes."""
+    access = from_kubeconfig(kubeconfig)
+    writes.keep_sending(lambda: Api(access, address, timeout=timeout), run, every, sys.stdout)
 
 
 @_probe("holders", _address, click.option("--every", default=0.05, help="Seconds between rounds."))

@@ -13,7 +13,8 @@ from homelab_tools.probe.running import command
 # Each writer uses one connection and so one API server. With three writers, one of them uses the
 # API server that hangs.
 WRITERS = ("writes 1", "writes 2", "writes 3")
-KINDS = ("vip", "reads", "writes", "service", "dns", "ingress", "lan")
+FIXED_RATE = "fixed-rate writes"
+KINDS = ("vip", "reads", "writes", FIXED_RATE, "service", "dns", "ingress", "lan")
 
 
 def of_api(
@@ -33,11 +34,18 @@ def of_api(
     }
 
 
+def at_fixed_rate(site: Site, kubeconfig: Path, run: str) -> list[str]:
+    """The command line of a further writer, :data:`FIXED_RATE`."""
+    admin = ("--address", site.api.vip, "--kubeconfig", str(kubeconfig))
+    return command("fixed-rate", *admin, "--run", f"{run}-{len(WRITERS)}")
+
+
 def judge_writers(api: Api, run: str, seen: Mapping[str, list[Attempt]]) -> list[writes.Verdict]:
     """Compare the confirmed writes of each writer with the stored data."""
+    names = (*WRITERS, FIXED_RATE) if FIXED_RATE in seen else WRITERS
     return [
         writes.judge(seen[name], writes.read_stored(api, f"{run}-{number}"))
-        for number, name in enumerate(WRITERS)
+        for number, name in enumerate(names)
     ]
 
 

@@ -9,9 +9,12 @@ from __future__ import annotations
 
 import signal
 import time
-from collections.abc import Sequence
+from bisect import bisect_right
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
-from itertools import count, pairwise
+from itertools import accumulate, count
+from threading import Lock
 from typing import IO
 
 from homelab_tools.probe.api import Api, NeverSentError, RefusedError, UnknownError
@@ -21,6 +24,7 @@ NAMESPACE = "homelab-probe"
 EVENTS = f"/api/v1/namespaces/{NAMESPACE}/events"
 UNKNOWN = "unknown: "  # prefix of the answer if it is unknown whether the write had an effect
 PAGE = 500
+AT_ONCE = 100  # above the writes that start within one time-out
 RETRY_PAUSE_S = 0.01  # avoids a busy loop while connections are refused
 
 
@@ -29,15 +33,48 @@ def keep_writing(api: Api, run: str, every: float, out: IO[str]) -> None:
 
     The namespace must exist (:func:`prepare`). Creating it can take longer than a write's timeout.
     """
+    for key in _keys_until_stopped(run):
+        attempt = _write(api, run, key)
+        write(out, attempt)
+        pause = every - (time.monotonic() - attempt.start) if attempt.ok else RETRY_PAUSE_S
+        time.sleep(max(pause, 0))
+
+
+def keep_sending(connect: Callable[[], Api], run: str, every: float, out: IO[str]) -> None:
+    """Start a write every ``every`` seconds until SIGTERM, without waiting for earlier ones.
+
+    A writer that waits for a lost request measures its own time-out. Here each write takes an idle
+    connection or opens one, as Go's client does with HTTP/1.1. Writes that are under way at the end
+    are awaited, because one that is stored but not recorded would count as a fault.
+    """
+    idle: list[Api] = []
+    lock = Lock()
+
+    def send(key: str) -> None:
+        with lock:
+            api = idle.pop() if idle else connect()
+        attempt = _write(api, run, key)
+        with lock:
+            idle.append(api)
+            write(out, attempt)
+
+    due = time.monotonic()
+    with ThreadPoolExecutor(AT_ONCE) as pool:
+        for key in _keys_until_stopped(run):
+            pool.submit(send, key)
+            due = max(due + every, time.monotonic())
+            time.sleep(max(due - time.monotonic(), 0))
+    for api in idle:
+        api.close()
+
+
+def _keys_until_stopped(run: str) -> Iterator[str]:
     stopping: list[int] = []
     signal.signal(signal.SIGTERM, lambda number, frame: stopping.append(number))
     for number in count():
         if stopping:
             return
-        attempt = _write(api, run, f"{run}-{number}")
-        write(out, attempt)
-        pause = every - (time.monotonic() - attempt.start) if attempt.ok else RETRY_PAUSE_S
-        time.sleep(max(pause, 0))
+        yield f"{run}-{number}"
 
 
 def prepare(api: Api) -> None:
@@ -80,7 +117,7 @@ class Verdict:
     unknown: int
     lost: tuple[str, ...] = ()  # acknowledged, but not stored
     changed: tuple[str, ...] = ()  # stored with another revision than acknowledged
-    disordered: tuple[str, ...] = ()  # acknowledged after another write, without a higher revision
+    disordered: tuple[str, ...] = ()  # sent after another was acknowledged, with no higher revision
     phantom: tuple[str, ...] = ()  # stored, though the write failed
 
     @property
@@ -99,16 +136,24 @@ def judge(attempts: Sequence[Attempt], found: dict[str, int]) -> Verdict:
     """Compare the attempts, sorted by their end, with the stored revisions ``found``."""
     acknowledged = {attempt.what: int(attempt.answer) for attempt in attempts if attempt.ok}
     unknown = {a.what for a in attempts if not a.ok and a.answer.startswith(UNKNOWN)}
-    in_order = list(acknowledged.items())
     return Verdict(
         acknowledged=len(acknowledged),
         unknown=len(unknown),
         lost=tuple(key for key in acknowledged if key not in found),
-        changed=tuple(k for k, rev in in_order if k in found and found[k] != rev),
-        disordered=tuple(
-            key for (_, before), (key, revision) in pairwise(in_order) if revision <= before
-        ),
+        changed=tuple(k for k, rev in acknowledged.items() if k in found and found[k] != rev),
+        disordered=_disordered([attempt for attempt in attempts if attempt.ok]),
         phantom=tuple(key for key in found if key not in acknowledged and key not in unknown),
+    )
+
+
+def _disordered(done: Sequence[Attempt]) -> tuple[str, ...]:
+    """Writes that overlap in time may have any order."""
+    ends = [one.end for one in done]
+    highest = [0, *accumulate((int(one.answer) for one in done), max)]
+    return tuple(
+        one.what
+        for number, one in enumerate(done)
+        if int(one.answer) <= highest[bisect_right(ends, one.start, hi=number)]
     )
 
 

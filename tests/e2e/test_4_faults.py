@@ -54,7 +54,7 @@ def test_a_fault(rig: Rig, report: Report, repeats: int, fault: Fault) -> None:
         assert not broken, broken
         never = [name for name, gap in measured.outages.items() if not gap.over]
         assert not never, f"not back: {never}"
-        for name, aim in fault.aims.items() if not rig.emulated else ():
+        for name, aim in report.aims(fault, measured).items() if not rig.emulated else ():
             if name == "ingress" and (rig.on_vms or not derived.dmz_moves(rig.site)):
                 continue  # not measured, or away with its machine
             limit = aim * REGRESSION if aim else UNSEEN_S + NOT_SEEN_S

@@ -56,6 +56,9 @@ class Fault:
     machines: Literal["containers", "vms", "all"] = "containers"
     cni: str = ""  # measured only with this pod network
     between: Act | None = None  # after a run, so that the next one finds the same machine
+    # The target of the writer that does not wait; None: it does not run. 0: NOT_SEEN_S above its
+    # own delay, which the fault "nothing" measures.
+    fixed_rate: float | None = None
 
 
 def choose(rig: Rig, victim: Victim) -> str:
@@ -128,13 +131,14 @@ def _backends(word: Literal["disable", "enable"]) -> Act:
 
 FAULTS = [
     Fault("nothing", "nothing happens (the probes' own delay)", "holder",
-          lambda rig, machine: time.monotonic(), None, UNSEEN, machines="all", long=True),
+          lambda rig, machine: time.monotonic(), None, UNSEEN, machines="all", long=True,
+          fixed_rate=0.0),
     Fault("vip-holder-off", "the VIP holder loses power", "holder",
-          _power_off, _power_on, FAILOVER, machines="all", long=True),
+          _power_off, _power_on, FAILOVER, machines="all", long=True, fixed_rate=1.0),
     Fault("vip-holder-and-leader-off", "the VIP holder, which is also etcd's leader, loses power",
           "holder+leader", _power_off, _power_on, WITH_ELECTION),
     Fault("leader-off", "etcd's leader loses power", "leader",
-          _power_off, _power_on, LEADER, machines="all", long=True),
+          _power_off, _power_on, LEADER, machines="all", long=True, fixed_rate=2.2),
     Fault("neither-off", "a control plane without the VIP and etcd's leadership loses power",
           "neither", _power_off, _power_on, LEADER, long=True),
     Fault("worker-off", "a worker loses power", "worker",
@@ -205,7 +209,7 @@ FAULTS = [
           between=_root("systemctl restart kubelet")),
     Fault("planned-move", "VIP and leadership are moved on purpose", "holder+leader",
           lambda rig, m: _move_away(rig, m), _root("\n".join(guard.serve_again())), PLANNED,
-          long=True),
+          long=True, fixed_rate=0.0),
 ]  # fmt: skip
 
 

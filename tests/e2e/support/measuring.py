@@ -79,6 +79,9 @@ def measure(rig: Rig, fault: Fault, run: str, visitor: Sequence[str] = ()) -> Me
     watched = probes(rig, run, victim)
     if visitor:
         watched["ingress"] = clients.with_own_share(rig.lab, rig.lab.nsenter(visitor))
+    if fault.fixed_rate is not None and not rig.on_vms:
+        sender = api_clients.at_fixed_rate(rig.site, rig.kubeconfig, run)
+        watched[api_clients.FIXED_RATE] = clients.with_own_share(rig.lab, rig.lab.nsenter(sender))
     with Running(watched, rig.folder / "probes" / run) as running:
         time.sleep(BEFORE_S)
         began = time.monotonic()

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from pathlib import Path
+from statistics import median
 
 from homelab.site import derived
 from homelab.site.declared import fields
 from homelab.site.model import Timings
+from homelab_tools.probe.clients import FIXED_RATE
+from homelab_tools.probe.results import NOT_SEEN_S, Results, as_json, rows
 from homelab_tools.probe.results import Fault as Row
-from homelab_tools.probe.results import Results, as_json, rows
 from tests.e2e.support.faults import Fault
 from tests.e2e.support.measuring import Measured
 from tests.e2e.support.rig import Rig
@@ -39,7 +41,17 @@ class Report:
 
     def add(self, fault: Fault, measured: Measured) -> None:
         """Adds a run of a fault; the picture shows the last run."""
-        self.put(fault.name, fault.title, fault.aims, measured.seconds, measured.picture)
+        self.put(
+            fault.name, fault.title, self.aims(fault, measured), measured.seconds, measured.picture
+        )
+
+    def aims(self, fault: Fault, measured: Measured) -> Mapping[str, float]:
+        """With that of the fixed-rate writer, if it has run."""
+        if FIXED_RATE not in measured.outages:
+            return fault.aims
+        calm = self.rows["nothing"].runs if "nothing" in self.rows else []
+        own_delay = median([run[FIXED_RATE] for run in calm if FIXED_RATE in run] or [0])
+        return {**fault.aims, FIXED_RATE: fault.fixed_rate or round(NOT_SEEN_S + own_delay, 2)}
 
     def put(
         self,

@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+import io
+import os
+import signal
+import threading
 from random import Random
 
 from hypothesis import given
 from hypothesis import strategies as st
 
-from homelab_tools.probe.attempt import Attempt
-from homelab_tools.probe.writes import UNKNOWN, judge
+from homelab_tools.probe.api import UnknownError
+from homelab_tools.probe.attempt import Attempt, parse
+from homelab_tools.probe.writes import UNKNOWN, judge, keep_sending
 
 
 def write(number: int, outcome: str, revision: int = 0) -> Attempt:
@@ -40,6 +45,44 @@ def test_a_write_must_keep_its_confirmed_revision() -> None:
 def test_a_later_write_must_have_a_later_revision() -> None:
     attempts = [write(0, "ok", 5), write(1, "ok", 4)]
     assert judge(attempts, {"r-0": 5, "r-1": 4}).disordered == ("r-1",)
+
+
+def test_only_writes_that_overlap_may_have_any_order():
+    slow, fast = Attempt(0, 3, True, "slow", "5"), Attempt(1, 2, True, "fast", "7")
+    late = Attempt(3.5, 4, True, "late", "6")
+    verdict = judge([fast, slow, late], {"slow": 5, "fast": 7, "late": 6})
+    assert verdict.faults == {"disordered": ("late",)}
+
+
+def test_the_fixed_rate_writer_goes_on_while_a_write_hangs_and_records_that_too():
+    third, out, apis = threading.Event(), io.StringIO(), []
+
+    class Api:
+        def __init__(self):
+            apis.append(self)
+
+        def request(self, method, path, body):
+            number = int(body["metadata"]["name"].removeprefix("r-"))
+            if number == 0:
+                assert third.wait(60)
+                raise UnknownError("timed out")
+            if number == 3:
+                os.kill(os.getpid(), signal.SIGTERM)
+                third.set()
+            return {"metadata": {"resourceVersion": str(number)}}
+
+        def close(self):
+            apis.remove(self)
+
+    before = signal.getsignal(signal.SIGTERM)
+    try:
+        keep_sending(Api, "r", 0.01, out)
+    finally:
+        signal.signal(signal.SIGTERM, before)
+    seen = {one.what: one for one in parse(out.getvalue().splitlines(keepends=True))}
+    assert [seen[f"r-{number}"].ok for number in range(4)] == [False, True, True, True]
+    assert seen["r-3"].start < seen["r-0"].end
+    assert apis == []
 
 
 @given(st.lists(st.sampled_from(["ok", "unknown", "refused"])), st.randoms())
