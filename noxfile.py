@@ -136,6 +136,13 @@ def e2e(session: nox.Session) -> None:
 
 
 @nox.session(default=False)
+def release(session: nox.Session) -> None:
+    """Test each promise of the README on one source, in parts: -- [PART…] [--list|--stale]."""
+    session.posargs.insert(0, "--release")
+    e2e(session)
+
+
+@nox.session(default=False)
 def homelab(session: nox.Session) -> None:
     """Run the command `homelab` from this clone: -- status -i inventories/homelab.py."""
     if {"lab", "rehearse"} & {*session.posargs[:1]}:

@@ -11,6 +11,7 @@ OPTION… [FILE…]   pytest on tests/e2e or on these files: CONTRIBUTING.md
 from __future__ import annotations
 
 import difflib
+import inspect
 import os
 import re
 import subprocess
@@ -27,6 +28,7 @@ from homelab_tools.lab import debian
 from homelab_tools.lab.paths import REPO
 from homelab_tools.probe.results import describe_machine
 from tests.suites import results
+from tests.suites.release import PARTS
 from tests.suites.table import LONG, QUICK, SUITES, Suite
 
 RESULTS = REPO / "docs/results"
@@ -38,6 +40,8 @@ SAME_SUITE = re.compile(r"((--(keep|repeats)[= ]\w+|-[svx]+)( |$))*")
 
 
 def main(words: Sequence[str]) -> int:
+    if [*words[:1]] == ["--release"]:
+        return release(words[1:])
     names = list(takewhile(re.compile(r"\w[\w-]*").fullmatch, words))
     options = list(words[len(names) :])
     for name in names:
@@ -50,8 +54,7 @@ def main(words: Sequence[str]) -> int:
         case ["--help" | "-h"]:
             print(__doc__)
         case ["--list"]:
-            for suite in suites or SUITES.values():
-                show({suite.name: suite.about, "": results.summary(results.read(RESULTS, suite))})
+            return show_list(suites or list(SUITES.values()))
         case ["--stale"]:
             return show_stale(suites or list(SUITES.values()))
         case _ if suites:
@@ -68,6 +71,31 @@ def main(words: Sequence[str]) -> int:
             given = ["tests/vms" if word == "bonds" else word for word in options]
             files = [] if any(word.startswith("tests/") for word in given) else ["tests/e2e"]
             return pytest([*files, *given], {})
+    return 0
+
+
+def release(words: Sequence[str]) -> int:
+    """./nox -s release -- [PART…] [--list|--stale]
+
+    Without a PART, it runs each part that has not passed on the present source.
+    """
+    names = [word for word in words if not word.startswith("-")]
+    options = [word for word in words if word not in names]
+    if {*names} - {*PARTS} or options not in ([], ["--list"], ["--stale"]):
+        print(f"{inspect.getdoc(release)}\nThe parts: {' '.join(PARTS)}", file=sys.stderr)
+        return 0 if options in (["--help"], ["-h"]) else 2
+    parts = [PARTS[name] for name in names or PARTS]
+    if options == ["--list"]:
+        return show_list(parts)
+    if not options:
+        due = (p for p in parts if names or results.why_stale(REPO, p, results.read(RESULTS, p)))
+        run_all([(part, []) for part in due], RESULTS)
+    return show_stale(parts)
+
+
+def show_list(suites: Sequence[Suite]) -> int:
+    for suite in suites:
+        show({suite.name: suite.about, "": results.summary(results.read(RESULTS, suite))})
     return 0
 
 

@@ -8,6 +8,7 @@ import pytest
 from homelab_tools.lab.paths import REPO
 from tests.suites import __main__ as command
 from tests.suites import results
+from tests.suites.release import EVERYTHING, PARTS
 from tests.suites.table import SUITES, Suite
 
 OTHER_SESSIONS = {"unit", "plan", "browser"}
@@ -30,7 +31,7 @@ def names(entry, test):
 @pytest.mark.parametrize("folder", FOLDERS)
 def test_the_suites_name_every_test_and_nothing_else(folder):
     path = f"tests/{folder}"
-    entries = {(entry, "--all" in suite.options) for suite in SUITES.values()
+    entries = {(entry, "--all" in suite.options) for suite in (*SUITES.values(), *PARTS.values())
                for entry in suite.tests if names(path, entry)}  # fmt: skip
     if entries == {(path, False)}:
         return  # one suite runs the whole folder
@@ -51,7 +52,8 @@ def test_the_list_has_every_suite_and_record(capsys):
     lines = capsys.readouterr().out.splitlines()
     assert [line.split()[0] for line in lines[::2]] == [*SUITES]
     recorded = {name for name, last in zip(SUITES, lines[1::2], strict=True) if " min" in last}
-    assert recorded == {file.stem for file in command.RESULTS.glob("suites/*.json")}
+    files = {file.stem for file in command.RESULTS.glob("suites/*.json")}
+    assert recorded == files - {part.name for part in PARTS.values()}
 
 
 @pytest.fixture
@@ -88,6 +90,29 @@ def test_a_suite_is_stale_until_it_has_passed_on_the_present_code(clone, capsys)
     commit(clone, "code.txt", "bad")
     assert [command.main([word]) for word in ("--stale", "one", "--stale")] == [1, 1, 1]
     assert ": code.txt\n" in capsys.readouterr().out
+
+
+def test_a_release_goes_on_where_it_stopped_until_more_than_docs_change(clone, monkeypatch, capsys):
+    parts = {name: Suite(f"release-{name}", "", ("test_one.py",), code=EVERYTHING) for name in "ab"}
+    monkeypatch.setattr(command, "PARTS", parts)
+    monkeypatch.setattr(command, "RESULTS", clone / "docs/results")
+    monkeypatch.setenv("PYTHONDONTWRITEBYTECODE", "1")
+    assert [command.main(["--release", word]) for word in ("a", "--stale", "c")] == [0, 1, 2]
+    for file in ("README.md", "CHANGELOG.md", "docs/page.md"):
+        commit(clone, file, "a text")
+    capsys.readouterr()
+    assert command.main(["--release"]) == 0
+    assert "suite 1 of 1, release-b" in capsys.readouterr().out
+    commit(clone, "other.txt", "any source")
+    assert command.main(["--release", "--stale"]) == 1
+
+
+def test_the_parts_of_a_release_have_the_default_settings():
+    def differs(part):
+        return "--cni=cilium" not in part.options or "HOMELAB_CONTROL_PLANES" in part.environment
+
+    others = [name for name, part in PARTS.items() if differs(part)]
+    assert others == ["first-application", "bond", "metal"]
 
 
 def test_a_run_on_uncommitted_code_proves_nothing_about_the_commit(clone):

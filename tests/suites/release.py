@@ -1,0 +1,51 @@
+"""The parts of `./nox -s release`: the tests that cover the README's promises.
+
+The tests of a part share one lab with the default settings. Each part should end within 90 minutes
+on two cores. Those that destroy or change the cluster for good come last in their part.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from homelab_tools.probe.results import MAIN
+from tests.suites.table import _SAMPLE, CILIUM, LONG, SUITES, Suite, _cluster, _drifts, _faults
+
+# Git's pathspecs: a record holds while only these texts differ.
+EVERYTHING = (".", ":!docs", ":!README.md", ":!CHANGELOG.md")
+
+
+def _lab(name: str, about: str, *tests: str, options: tuple[str, ...] = LONG) -> Suite:
+    return _cluster(name, about, *tests, options=(*options, CILIUM))
+
+
+_ALL = (
+    _lab("deploy", "deploy and second run, drift, wrong inventories",
+         "2_again::the_plan_of_a_second_run_is_empty",
+         "2_again::a_second_run_changes_and_restarts_nothing", "3_cluster",
+         *_drifts(*_SAMPLE), "8_old_inventory", options=(*LONG, "--wheel")),
+    _lab("faults", "five runs of the six main faults, and of none",
+         *_faults("nothing", *MAIN), options=("--all", "--repeats=5")),
+    _lab("outage", "no quorum; all machines lose power; killed deploys",
+         "5_quorum", "6_power_cycle", "7_killed_deploys"),
+    _lab("patches", "Debian's updates and reboots; certificates", "8_patch", "8_certificates"),
+    _lab("backup", "backup and restore, also on blank machines",
+         "8_backup::the_deploy_makes_the_first_backup_and_no_worker_can_open_it",
+         "8_backup::one_control_plane_makes_a_backup_that_can_be_restored",
+         "8_backup::the_cluster_is_made_again_from_the_backup",
+         "8_backup::blank_machines_become_the_cluster_again"),
+    _lab("upgrade", "to the next Kubernetes under load", "a_upgrade::an_upgrade_under_load",
+         "a_upgrade::a_second_run_changes_nothing_and_drift_is_clean"),
+    replace(SUITES["update"], options=(*LONG, CILIUM)),
+    _lab("fencing", "`homelab fence`; five power cuts and a cut cable with mock plugs",
+         "m_fencing::by_hand", "m_fencing::five_power_cuts",
+         "m_fencing::a_cut_cable_while_the_machine_keeps_writing"),
+    _lab("conformance", "Kubernetes' conformance tests that run in parallel",
+         "f_conformance::the_labs_command_passes[parallel]"),
+    _lab("conformance-serial", "those that need the cluster alone",
+         "f_conformance::the_labs_command_passes[serial]"),
+    SUITES["first-application"],
+    replace(SUITES["bond-trials"], name="bond"),
+    SUITES["metal"],
+)  # fmt: skip
+PARTS = {one.name: replace(one, name=f"release-{one.name}", code=EVERYTHING) for one in _ALL}
