@@ -16,6 +16,7 @@ from homelab import installation
 from homelab.old_names import DISSOLVED, MOVED
 from homelab.site.fault import Fault
 from homelab.site.model import Site
+from homelab.site.rules.rule import closest_name
 from homelab.site.text_file import SAVE_AS_UTF8
 
 PACKAGES = ("deploys", "facts", "operations")  # the owner's folders of these names extend ours
@@ -58,7 +59,7 @@ def faults(site: Site, inventory: Path | str) -> list[Fault]:
     for number, name in enumerate(site.deploys):
         field, file = f"deploys[{number}]", folder / name
         if not os.path.isfile(file):  # noqa: PTH113 (never raises)
-            found.append((field, name, f"is no file in {folder}", "create it, or correct the path"))
+            found.append((field, name, f"is no file in {folder}", _fix_path(name, folder)))
         elif not is_own(str(file), folder):
             fix = "keep the inventory and your files in another folder, such as inventories/"
             found.append((field, name, "is among the toolkit's own files", fix))
@@ -67,6 +68,15 @@ def faults(site: Site, inventory: Path | str) -> list[Fault]:
     if site.deploys and folder != installation.PACKAGES:
         found += [("", None, *wrong) for wrong in _clashes(folder)]
     return [Fault(*one, file=str(inventory), rule="own-deploy") for one in found]
+
+
+def _fix_path(name: str, folder: Path) -> str:
+    path = Path(name)
+    with suppress(OSError, ValueError):  # a path that no folder can have
+        beside = (file.stem for file in (folder / path.parent).glob("*.py") if file.is_file())
+        if like := closest_name(path.stem, beside):
+            return f'did you mean "{path.parent / like}.py"?'
+    return "create it, or correct the path"
 
 
 def _syntax_faults(first: Path, folder: Path) -> Iterator[tuple[str, str]]:

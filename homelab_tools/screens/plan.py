@@ -17,6 +17,7 @@ from homelab_tools.screens.interruptions import Interruption, interruptions
 from homelab_tools.screens.request import Request
 from operations import gate
 from operations.phase import title_of
+from operations.pyinfra_inside.own_steps import name_on
 from operations.quiet import read_quietly
 from operations.run import Run, ask_all
 
@@ -45,8 +46,9 @@ class MachinePlan:
         return any(not step.waits for step in self.steps)
 
 
-def step_of(state: State, op_hash: str) -> Step:
-    name = ", ".join(sorted(state.get_op_meta(op_hash).names))
+def step_of(state: State, op_hash: str, host: Host | None = None) -> Step:
+    own = name_on(host, op_hash) if host else None
+    name = own or ", ".join(sorted(state.get_op_meta(op_hash).names))
     return Step(title_of(op_hash) or name.partition(":")[0], name, op_hash in gate.STEPS)
 
 
@@ -58,7 +60,7 @@ def read_plan(state: State, run: Run, request: Request) -> list[MachinePlan]:
         machine = derived.machine(run.site, host.name)
         planned = state.ops[host]
         changing = [one for one in host.op_hash_order if planned[one].operation_meta.will_change]
-        steps = tuple(replace(step_of(state, one), order=order[one]) for one in changing)
+        steps = tuple(replace(step_of(state, one, host), order=order[one]) for one in changing)
         files = []
         if steps and request.dry and request.deploys:
             layers = LAYERS[request.command](run, machine)

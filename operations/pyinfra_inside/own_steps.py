@@ -13,6 +13,7 @@ from typing import Any
 import pyinfra
 from pyinfra import host, local, state
 from pyinfra.api.command import PyinfraCommand
+from pyinfra.api.host import Host
 from pyinfra.api.inventory import Inventory
 from pyinfra.api.operation import OperationMeta, get_operation_name_from_func
 from pyinfra.api.state import State, StateOperationHostData
@@ -30,6 +31,7 @@ Namer = Callable[[Callable[..., Any], dict[str, Any], str], tuple[str, int]]
 # Each greenlet, and so each host, has its own values.
 _namer: ContextVar[tuple[Namer, int] | None] = ContextVar("namer", default=None)
 _file: ContextVar[str | None] = ContextVar("file", default=None)
+_names: dict[tuple[str, int], str] = {}  # by host and place in its op_hash_order
 _name_of_pyinfra = find("pyinfra.api.operation:generate_operation_name")
 
 
@@ -65,7 +67,13 @@ def _name(
     namer, place = watching
     given = arguments.get("name") or get_operation_name_from_func(function)
     name, target.loop_position[place] = namer(function, keywords, given)
+    _names[target.name, len(target.op_hash_order)] = name
     return {name}, False
+
+
+def name_on(target: Host, step: str) -> str | None:
+    """The name that an own step has on this host. pyinfra keeps one set for all hosts."""
+    return _names.get((target.name, target.op_hash_order.index(step)))
 
 
 def include(file: Path, namer: Namer) -> None:

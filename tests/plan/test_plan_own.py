@@ -93,6 +93,13 @@ def findings(report):
     return {one["id"]: one["actual"] for one in report["findings"]}
 
 
+def test_a_machines_plan_has_only_its_own_name_of_a_step(owner):
+    step = 'files.file(name=f"Mark {host.name}", path="/etc/marked")'
+    owner.write({"mark.py": IMPORTS + step}, "mark.py")
+    for name, machine in owner.plan().items():
+        assert [one for one in changes(machine) if "Mark" in one] == [f"mark.py:3: Mark {name}"]
+
+
 def test_the_example_is_deployed_once_and_drift_finds_an_edit(owner):
     owner.write({NAME: EXAMPLE}, NAME)
     owner.homelab("deploy -y")

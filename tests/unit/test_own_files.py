@@ -45,6 +45,14 @@ def test_a_fault_is_named_once(tmp_path, files, problem):
     assert found.startswith(problem)
 
 
+def test_a_mistyped_file_gets_the_similar_name(tmp_path):
+    (tmp_path / "deploys").mkdir()
+    (tmp_path / "deploys/tuning.py").touch()
+    site = example().replace(deploys=("deploys/tunning.py",))
+    (fault,) = own_files.faults(site, tmp_path / "inventory.py")
+    assert fault.fix == 'did you mean "deploys/tuning.py"?'
+
+
 @pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "cp1252"])
 def test_another_encoding_is_named_as_the_cause(tmp_path, encoding):
     (tmp_path / "a.py").write_text("name = 'café au lait'\n", encoding=encoding)
