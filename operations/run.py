@@ -63,6 +63,7 @@ class Run:
     rewritten: dict[str, list[Layer]] = field(default_factory=dict)  # by machine: not activated
     placed: dict[str, set[str]] = field(default_factory=dict)  # by machine: see layer.place()
     found_ceph: bool = False  # on the machines, whatever the inventory says
+    networks: dict[str, Layer] = field(default_factory=dict, repr=False, compare=False)  # a cache
     subjects: Subjects = field(init=False, repr=False, compare=False)  # set by deploys/run.py
 
     @cached_property

@@ -14,6 +14,7 @@ from deploys.networking.documents.probes import Probe, partner, probes
 from deploys.networking.documents.trial import network_trial
 from deploys.networking.operations import Trial, try_out
 from facts.layer import differences
+from homelab.documents.document import Layer
 from homelab.documents.ports import bonds, names
 from homelab.site import derived
 from homelab.site.model import Machine, Site
@@ -74,7 +75,7 @@ def change_network(run: Run, machine: Machine) -> None:
         try_out(
             name=f"Network: {machine.name}, bond and address, with rollback",
             trial=Trial(
-                layer=network(run.site, machine, run.traits(machine)),
+                layer=_network(run, machine),
                 names=tuple(names(run.site, machine)),
                 probes=(
                     *probes(run.site, machine, run.traits(machine), same),
@@ -110,16 +111,21 @@ def _stays_the_same(run: Run, machine: Machine) -> bool:
     state = run.layers.get((machine.name, "network"))
     if state is None or run.phase(machine) != "ours":
         return False
-    whole, for_boot = network(run.site, machine, run.traits(machine)), drop_ins(run.site, DROP_IN)
+    whole, for_boot = _network(run, machine), drop_ins(run.site, DROP_IN)
     read = tuple(d for d in whole.documents if d not in for_boot and not d.path.endswith(".link"))
     rest = replace(whole, documents=read)
     return not differences(rest, replace(state, applied=rest.digest))
 
 
 def _network_differs(run: Run, machine: Machine) -> bool:
-    return machine.network == "networkd" and run.differs(
-        machine, network(run.site, machine, run.traits(machine))
-    )
+    return machine.network == "networkd" and run.differs(machine, _network(run, machine))
+
+
+def _network(run: Run, machine: Machine) -> Layer:
+    """Built once, because each host's plan asks for the network of every machine."""
+    if machine.name not in run.networks:
+        run.networks[machine.name] = network(run.site, machine, run.traits(machine))
+    return run.networks[machine.name]
 
 
 def network_conditions(site: Site, machine: Machine) -> list[Condition]:
