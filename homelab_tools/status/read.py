@@ -31,8 +31,8 @@ from homelab_tools.status.etcd import role
 
 WORKLOADS = ("deployments", "statefulsets", "daemonsets")
 MALFORMED = (ValueError, LookupError, TypeError, AttributeError, EOFError, OSError, zlib.error)
-Parser = Callable[[list[str]], Any]
-Question = tuple[str, Parser]
+Parse = Callable[[list[str]], Any]
+Question = tuple[str, Parse]
 
 
 @dataclass(frozen=True)
@@ -91,7 +91,7 @@ def questions_for(site: Site, machine: Machine, seconds: int) -> dict[str, Quest
 def _of_api(site: Site, seconds: int) -> dict[str, Question]:
     """They share one command, because Python's start takes longer than all requests."""
     paths = {**nodes.PATHS, **{kind: f"/apis/apps/v1/{kind}" for kind in WORKLOADS}}
-    parsers: dict[str, Parser] = {"nodes": nodes.parse, "workloads": _workloads, "tied": _tied}
+    parsers: dict[str, Parse] = {"nodes": nodes.parse, "workloads": _workloads, "tied": _tied}
     if site.platform and site.platform.repository and site.platform.tool == gitops.FLUX:
         paths["all"], parsers["applications"] = flux.READINESS, flux.parse_readiness
     elif site.platform and site.platform.repository:
