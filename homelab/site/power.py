@@ -16,7 +16,8 @@ class PowerSwitch(Declared):
     agent: Literal["tasmota", "shelly", "fence_ipmilan", "fence_redfish", "fence_amt", "fence_pve"]
     address: str  # IPv4, of the switch
     ipport: int | None = None  # None: its usual port
-    plug: int | None = None  # the relay's number, or the ID of a Proxmox VM; None: the first relay
+    # the relay (Shelly counts from 0, Tasmota from 1), or the ID of a Proxmox VM; None: the first
+    plug: int | None = None
     username: str | None = None  # None: "admin" for a smart plug
     password_file: str | None = None  # on the workstation
     options: Mapping[str, str] = MappingProxyType({})  # of the fence agent: {"ssl_insecure": "1"}

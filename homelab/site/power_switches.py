@@ -37,7 +37,9 @@ def read_password(power: PowerSwitch) -> str:
         return ""
     file = Path(power.password_file).expanduser()
     password = read_text(file, MOST_OF_SETTINGS).rstrip("\n")
-    if not password or not password.isprintable():
+    if not password:
+        raise TextFileError(file, "is empty", "write the password into it")
+    if not password.isprintable():
         raise TextFileError(file, "is not one line of text", "write only the password into it")
     return password
 

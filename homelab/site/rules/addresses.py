@@ -28,9 +28,10 @@ class Place(NamedTuple):
     ``subnet``: it belongs to something in the node subnet. ``home``: to something that may be in
     another network at home. ``server``: all machines use it. ``target``: a bond's ARP target.
     ``outer``: the router's address on the internet. ``source``: machines download from it.
+    ``power``: a power switch, which may be in another network at home, and serve several machines.
     """
 
-    kind: Literal["subnet", "home", "server", "target", "outer", "source"]
+    kind: Literal["subnet", "home", "server", "target", "outer", "source", "power"]
     path: str
     given: str
     fix: str  # if there is no better one
@@ -45,7 +46,7 @@ class Place(NamedTuple):
 def address_syntax(site: Site) -> Iterator[Fault]:
     """An address is one IPv4 address. Time servers and the router may have a DNS name instead."""
     for place in places(site):
-        if place.address is not None or place.kind == "source":  # other rules check URLs
+        if place.address is not None or place.kind in ("source", "power"):  # these have own rules
             continue
         is_name = text.is_domain(place.given.lower()) and not text.looks_like_address(place.given)
         if not (place.may_be_name and is_name):
@@ -125,7 +126,8 @@ def address_public(site: Site) -> Iterator[Fault]:
         if place.address is None or subnet is None or place.kind in ("subnet", "target"):
             continue
         is_public = place.address.is_global and place.address not in subnet
-        is_wrong = place.kind == "home" or (place.kind == "server" and _find_meant(site, place))
+        is_at_home = place.kind in ("home", "power")
+        is_wrong = is_at_home or (place.kind == "server" and _find_meant(site, place))
         if place.kind == "outer" and not is_public:
             problem = "is no public address, so the internet can't reach it"
             yield Fault(place.path, place.given, problem, place.fix)
@@ -192,6 +194,9 @@ def _find_places(site: Site) -> Iterator[Place]:
         if machine.first_address is not None:
             fix = "write the address that the machine has now, e.g. from DHCP"
             yield Place("home", f"{path}.first_address", machine.first_address, fix)
+        if machine.power and hasattr(machine.power, "address"):
+            fix = "write the power switch's own address"
+            yield Place("power", f"{path}.power.address", machine.power.address, fix)
     outside = "name a server outside of the cluster, e.g. the router"
     for field in ("dns", "ntp"):
         for path, server in items(f"network.{field}", getattr(network, field, ())):
@@ -248,6 +253,5 @@ def _find_meant(site: Site, place: Place) -> str | None:
 
 @once_for_site
 def _taken(site: Site) -> set[int]:
-    return {
-        int(p.address) for p in places(site) if p.address and p.kind in ("subnet", "home", "server")
-    }
+    kinds = ("subnet", "home", "server", "power")
+    return {int(p.address) for p in places(site) if p.address and p.kind in kinds}

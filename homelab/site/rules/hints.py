@@ -27,9 +27,15 @@ SYNONYMS = {
     **dict.fromkeys(("master", "server"), "control_plane"),
     **dict.fromkeys(("node", "agent"), "worker"),
     "dhcp": "foreign",
+    "proxmox": "fence_pve",
 }
 # What other programs call a key, or its name in the style of another key.
-KEYS = {"ip": "address", "host": "name", "cilium_settings": "cilium_values"}
+KEYS = {
+    "ip": "address",
+    "host": "name",
+    "cilium_settings": "cilium_values",
+    **dict.fromkeys(("relay", "channel", "outlet", "vmid"), "plug"),
+}
 DICTS: dict[Any, tuple[str, str]] = {
     str: ("a dict of text", 'write {"key": "value"}'),
     bool: ("a dict", 'write {"key": True}'),

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import re
+import shlex
 import stat
 from collections.abc import Iterator
+from pathlib import Path
 from typing import NamedTuple
 
-from homelab.site.fault import Fault
+from homelab.site.fault import Fault, show_value
 from homelab.site.model import Machine, Site
 from homelab.site.power import PowerSwitch
 from homelab.site.power_switches import read_password
@@ -24,6 +26,7 @@ class Agent(NamedTuple):
     options: tuple[str, ...] = ()  # none of them changes the action, or holds a secret
 
 
+SMART_PLUGS = ("tasmota", "shelly")
 LOGIN = ("username", "password_file")
 AGENTS = {
     "tasmota": Agent(80, range(1, 33)),
@@ -50,13 +53,37 @@ def power_address(site: Site) -> Iterator[Fault]:
         others = (one for _, one in machines(site, "address"))
         taken = {one.address for one in others if one is not machine or power.agent != "fence_amt"}
         if text.address(power.address) is None:
-            fix = "give the switch a fixed address, and write that"
+            fix = _fix_for_address(power)
             yield Fault(f"{path}.address", power.address, "is not an IPv4 address", fix)
         elif power.address in (*taken, site.api.vip):
             problem = "is the address of a machine, or the VIP"
             yield Fault(f"{path}.address", power.address, problem, "write the switch's own")
+        elif power.address == site.network.gateway and _is_plug_on(power, 80):
+            problem = "is network.gateway too, which would get the plug's password"
+            yield Fault(f"{path}.address", power.address, problem, "write the plug's own")
         if power.ipport is not None and not 0 < power.ipport < 2**16:
             yield Fault(f"{path}.ipport", power.ipport, "is not a port", "write 1 to 65535")
+        elif _is_plug_on(power, 443):
+            problem = "is the port of HTTPS, but smart plugs are asked by plain HTTP"
+            yield Fault(f"{path}.ipport", power.ipport, problem, "remove it")
+
+
+def _is_plug_on(power: PowerSwitch, port: int) -> bool:
+    return power.agent in SMART_PLUGS and (power.ipport or AGENTS[power.agent].port) == port
+
+
+def _fix_for_address(power: PowerSwitch) -> str:
+    """For a URL, the settings that mean the same. Nothing of its login or query is quoted."""
+    host = text.host(power.address)
+    if not (meant := text.meant_address(host)):
+        return "give the switch a fixed IPv4 address, and write that"
+    fix = f'write address="{meant}"'
+    port = re.search(rf"{re.escape(host)}:(\d{{1,5}})(?:[/?#][^@]*)?$", power.address)
+    if port and int(port[1]) not in (80, 443, AGENTS[power.agent].port):
+        fix += f", ipport={int(port[1])}"
+    if re.search("@|password=", power.address):
+        fix += "; a password belongs into a file, which password_file names"
+    return fix
 
 
 @rule
@@ -76,8 +103,9 @@ def power_agent(site: Site) -> Iterator[Fault]:
             field = f"{path}.options[{name!r}]"
             if name not in agent.options:
                 problem = f"is no option of {power.agent} that can be set"
-                yield Fault(field, "…", problem, suggest_name(str(name), agent.options))
-            elif name == "ssl_insecure" and value != "1":
+                fix = suggest_name(str(name), agent.options) if agent.options else "remove it"
+                yield Fault(field, "…", problem, fix)
+            elif name == "ssl_insecure" and value not in ("1", "true"):
                 problem = "turns the certificate's check off with any value"
                 yield Fault(field, value, problem, 'write "1", or remove it')
             elif not re.fullmatch(r"[\w./-]+", str(value)):
@@ -93,19 +121,26 @@ def power_password(site: Site) -> Iterator[Fault]:
         if file is None or file == machine.ssh_key:
             continue
         found = stat_file(file)
+        # The fault hides its value, which may be the password itself.
+        shown = f"{show_value(file)} " if found or file.startswith("~/") else ""
         if found is None or not stat.S_ISREG(found.st_mode):
+            problem = f"{shown}{'is not a file' if found else 'does not exist'}"
+            if found is None and not file.startswith(("/", "~")):
+                problem += " in the current folder"
             fix = "write the password into a file with mode 600, and name that file"
-            yield Fault(field, file, "is not a file", fix)
+            yield Fault(field, file, problem, fix)
         elif found.st_mode & 0o077:
             problem = f"can be read by others (mode {found.st_mode & 0o777:04o})"
-            yield Fault(field, file, problem, "chmod 600 it")
+            yield Fault(
+                field, file, problem, f"run chmod 600 {shlex.quote(str(Path(file).expanduser()))}"
+            )
         else:
             try:
                 read_password(power)
             except TextFileError as error:
-                yield Fault(field, file, error.problem, error.fix)
+                yield Fault(field, file, f"{shown}{error.problem}", error.fix)
             except OSError as error:
-                problem = f"can't be read ({error.strerror})"
+                problem = f"{shown}can't be read ({error.strerror})"
                 yield Fault(field, file, problem, "check its owner and mode")
 
 
@@ -117,7 +152,7 @@ def power_shared(site: Site) -> Iterator[Fault]:
         """Without the agent and its usual port: a BMC has IPMI and Redfish."""
         agent = AGENTS[power.agent]
         port = None if power.ipport == agent.port else power.ipport
-        plug = None if power.plug in agent.plugs[:1] else power.plug
+        plug = 0 if power.plug is None else power.plug - agent.plugs.start
         system = str(power.options.get("systems_uri", "")).rstrip("/")
         return f"{power.address} {port} {plug} {system}"
 
@@ -137,5 +172,6 @@ def power_cluster(site: Site) -> Iterator[Fault]:
         if not {"control_plane", "worker"} & {*machine.roles}:
             yield Fault(path, power, "belongs to a machine that runs no pods", "remove it")
         elif planes < 3 or (site.api.balancers == "machines" and balancers < 2):
-            problem = "needs three control planes and two balancers, in case the plug is wrong"
+            needed = "three control planes" if planes < 3 else "two balancers"
+            problem = f"needs {needed}, so that the cluster survives a wrong plug"
             yield Fault(path, power, problem, "remove it; `homelab fence` works without it")

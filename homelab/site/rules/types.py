@@ -13,6 +13,7 @@ from typing import Any
 from homelab.site.declared import MISSING, NO_DEFAULT, Declared, fields
 from homelab.site.fault import SECRET_FIELD, Fault, show_value
 from homelab.site.model import Site, Switch
+from homelab.site.power import PowerSwitch
 from homelab.site.rules.hints import (
     DICTS,
     PLAIN,
@@ -138,6 +139,8 @@ def _record_faults(value: Declared, hint: type[Declared], prefix: str) -> Iterat
 def _fix_for_secret(hint: type[Declared]) -> str:
     if hint is Switch:
         return "remove it: the environment variable SWITCH_PASSWORD has the password"
+    if hint is PowerSwitch:
+        return "write the password into a file with mode 600, and name that in password_file"
     return "remove it: an inventory holds no secrets; ssh_key names the file of a private key"
 
 
@@ -217,6 +220,8 @@ def _with_meant(fault: Fault, hint: Any) -> Fault:
     paths = () if meant is MISSING else tuple(_paths(meant, fault.field))
     if isinstance(fault.value, str) and "/" in fault.value:
         choices = ()  # a URL or a folder is not meant as one of them
+    if fault.field.endswith(".power.agent"):
+        choices = ()  # the device decides, not which agent needs the fewest settings
     options = sorted(choices, key=lambda choice: choice != meant)
     if choices and fault.field.endswith("]"):
         options.append(MISSING)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from homelab.site import PowerSwitch
 from tests.unit.site.cases.case import BALANCERS, MACHINES, ON_MACHINES, Case
+from tests.unit.site.cases.ranges import both
 
 PLUG = PowerSwitch(agent="tasmota", address="192.168.10.51")
 OWN, OTHER = "machines[0].power", "machines[1].power"
@@ -16,7 +17,24 @@ def _with(rule: str, field: str, **changes: object) -> Case:
 CASES: list[Case] = [
     _with("power-address", "address", address="plug.lan"),
     _with("power-address", "address", address=MACHINES[1].address),
-    _with("power-address", "ipport", ipport=0),
+    _with("power-address", "address", address="192.168.10.1"),
+    *(_with("power-address", "ipport", ipport=port) for port in (0, 443)),
+    *(
+        _with("address-special", "address", address=address)
+        for address in ("192.168.10.255", "127.0.0.1", "0.0.0.0")
+    ),
+    _with("address-public", "address", address="192.186.10.51"),
+    _with("address-in-cluster", "address", address="10.96.0.5"),
+    (
+        "range-taken",
+        "network.load_balancer_range",
+        {OWN: PLUG, **both("192.168.10.50-192.168.10.59")},
+    ),
+    (
+        "power-shared",
+        f"{OTHER}.address",
+        {OWN: PLUG.replace(plug=2), OTHER: PLUG.replace(agent="shelly", plug=1)},
+    ),
     _with("power-agent", "plug", plug=0),
     _with("power-agent", "password_file", agent="fence_amt"),
     _with("power-agent", "username", username="admin:geheim"),
