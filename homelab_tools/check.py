@@ -98,7 +98,9 @@ def conclusion(site: Site, file: str) -> tuple[str, str]:
     valid = f"{site.name}: valid."
     if untested := versions.warn_if_untested(site.kubernetes.version, used_versions(site)):
         valid += f" Warning: {untested}."
-    if leased := [m.name for m in site.machines if is_in_dhcp_range(site, m.address)]:
+    addresses = {m.name: m.address for m in site.machines}
+    addresses |= {f"{m.name}'s power switch": m.power.address for m in site.machines if m.power}
+    if leased := [name for name, address in addresses.items() if is_in_dhcp_range(site, address)]:
         valid += (
             f" Warning: network.dhcp_range has the address of {', '.join(leased)}; reserve it in"
             " the router, or another device may get it."
@@ -241,6 +243,8 @@ def _facts(site: Site) -> Iterator[tuple[str, str]]:
     yield "backup", _backup(site)
     if disks := [f"{m.name}: {', '.join(m.data_disks)}" for m in site.machines if m.data_disks]:
         yield "Ceph overwrites", "; ".join(disks)
+    if switches := [f"{m.name}: {m.power.address}" for m in site.machines if m.power]:
+        yield "power switches", "; ".join(switches)
     if site.deploys:
         yield "own deploys", ", ".join(site.deploys)
     yield "own settings", _own_settings(site) or "none"

@@ -59,7 +59,9 @@ _add("prepare", "prepare", "Give the SSH user sudo without a password.\n\nMACHIN
      " x99-4", click.argument("machine", nargs=-1), inventory)
 _add("network", "report.show", "Check the bonds of all machines.", "", _json, inventory,
      before=lambda given: import_module("gevent.monkey").patch_all())  # see report/__main__.py
-_add("wake", "wake", "Switch all machines on, and wait for the cluster.", "", inventory)
+_add("wake", "wake",
+     "Switch all machines on, and wait for the cluster.\n\nIf a machine stays silent and has a "
+     "verified power switch, it asks whether to cut and restore its power.", "", inventory)
 _add("switch", "switch.__main__", "Compare the switch with the inventory, or change it.",
      " --machine x99-4 --apply",
      value("--machine", "NAME", "Only the ports of this machine."),

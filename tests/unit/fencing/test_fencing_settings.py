@@ -6,6 +6,7 @@ import subprocess
 from base64 import b64encode
 
 import pytest
+from rich.console import Console
 
 from deploys.fencing import by_hand, documents, drift, subject
 from deploys.fencing.programs.etcd import PREFIX
@@ -14,6 +15,7 @@ from facts.kubernetes.nodes import Taint
 from homelab.drift.finding import Finding
 from homelab.site import PowerSwitch, check, power_switches
 from homelab.site.declared import fields
+from homelab_tools.check import conclusion, overview
 from homelab_tools.drift.causes import add_causes
 from homelab_tools.status import read
 from homelab_tools.status.judge import judge
@@ -92,3 +94,13 @@ def test_drift_explains_the_service_of_the_command_by_the_fenced_node():
     units = [Finding("access.starting", "cp1", path, "", "") for path in (by_hand.UNIT, "/etc/x")]
     causes = {one.subject: one.cause for one in add_causes([fenced, *units])}
     assert causes == {"w1": "", by_hand.UNIT: fenced.id, "/etc/x": ""}
+
+
+def test_check_shows_a_switch_and_warns_if_the_router_may_give_its_address_away(capsys):
+    plug = POWER.replace(address="192.168.10.151")
+    site = changed(
+        {"machines[0].power": plug, "network.dhcp_range": "192.168.10.100-192.168.10.199"}
+    )
+    Console(width=200).print(overview(site))
+    assert re.search(r"power switches +n1: 192.168.10.151", capsys.readouterr().out)
+    assert "dhcp_range has the address of n1's power switch" in conclusion(site, "site.py")[0]
