@@ -22,6 +22,7 @@ class Plug(ThreadingHTTPServer):
         self.kind, self.password, self.switched = kind, password, switched
         self.on, self.mac, self.port = True, "02:00:00:00:00:01", self.server_address[1]
         self.dead = self.stuck = False
+        self.refusals = []  # the statuses of a Shelly's next answers
         self.changes, self.back_s, self._timer = [], 0, None
         self.delays = []  # of Tasmota's backlog, in seconds
         if pem:
@@ -99,6 +100,8 @@ class _Handler(BaseHTTPRequestHandler):
         return 200, {"POWER": "ON" if plug.on else "OFF"}
 
     def shelly(self, plug, path, query):
+        if plug.refusals:
+            return plug.refusals.pop(0), {}
         if path == "/shelly":
             return 200, {"mac": plug.mac.replace(":", "")}
         if plug.password and plug.kind == "shelly1" and not self._basic(plug):

@@ -11,6 +11,7 @@ import re
 import secrets
 import shutil
 import signal
+import ssl
 import subprocess
 import time
 from collections.abc import Mapping
@@ -23,6 +24,12 @@ from urllib.parse import quote, urlencode
 from . import Failure
 
 REQUEST_S = 3
+# With all its nonces in use, a Shelly answers 429 for two seconds, and then frees one:
+# https://shelly-api-docs.shelly.cloud/gen2/General/Authentication
+THROTTLE_S = 2.5
+# New Shellys come with HTTPS. Their maker's own authority signs their certificates, which therefore
+# are not checked: https://shelly-api-docs.shelly.cloud/gen2/General/CustomHTTPSCertificates
+HTTPS = 443
 AGENT_S = 20
 LIMIT_S = 60  # of `Switch.set`, if each step takes as long as it may
 AGENTS = "/usr/sbin"
@@ -119,14 +126,14 @@ class Switch:
     def _get(self, path: str) -> dict[str, Any]:
         """All generations of Shelly have /shelly and /relay:
         https://shelly-api-docs.shelly.cloud/gen2/ComponentsAndServices/Switch"""
-        # With SetOption128 0, Tasmota refuses a request that does not refer to its own address.
-        status, challenge, body = self._request(path, {"Referer": f"http://{self.address}/"})
-        if status == 401 and self.agent == "shelly" and self.password:
-            status, _, body = self._request(path, {"Authorization": self._login(path, challenge)})
+        status, body = self._ask(path)
+        if status == 429:
+            time.sleep(THROTTLE_S)
+            status, body = self._ask(path)
         if status != 200:
-            raise self._failure(
-                f"answers with HTTP {status}" + "; check its password" * (status == 401)
-            )
+            fix = "; check its password" * (status == 401)
+            fix += f"; if it uses HTTPS, write ipport={HTTPS}" * (status // 100 == 3)
+            raise self._failure(f"answers with HTTP {status}{fix}")
         try:
             found = json.loads(body)
         except ValueError:
@@ -135,9 +142,20 @@ class Switch:
             raise self._failure("answers with no JSON object")
         return found
 
+    def _ask(self, path: str) -> tuple[int, bytes]:
+        # With SetOption128 0, Tasmota refuses a request that does not refer to its own address.
+        status, challenge, body = self._request(path, {"Referer": f"http://{self.address}/"})
+        if status == 401 and self.agent == "shelly" and self.password:
+            status, _, body = self._request(path, {"Authorization": self._login(path, challenge)})
+        return status, body
+
     def _request(self, path: str, headers: Mapping[str, str]) -> tuple[int, str, bytes]:
         """Not urllib, which would follow redirects and use a proxy."""
         link = http.client.HTTPConnection(self.address, self.ipport or 80, timeout=REQUEST_S)
+        if self.ipport == HTTPS:
+            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+            tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
+            link = http.client.HTTPSConnection(self.address, HTTPS, timeout=REQUEST_S, context=tls)
         try:
             link.request("GET", path, headers=headers)
             answer = link.getresponse()

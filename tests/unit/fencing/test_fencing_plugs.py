@@ -64,6 +64,33 @@ def test_another_plug_at_the_same_address_is_noticed(pair):
         switch.require_device(device)
 
 
+def test_a_shelly_without_a_free_nonce_is_asked_once_more(monkeypatch):
+    waits = []
+    monkeypatch.setattr("time.sleep", waits.append)
+    with Plug("shelly2", password=PASSWORD) as plug:
+        switch = Switch("shelly", "127.0.0.1", plug.port, password=PASSWORD)
+        plug.refusals = [429]
+        switch.set(False)
+        assert (plug.changes, sum(waits) > 2) == ([False], True)
+        plug.refusals = [429] * 2
+        with pytest.raises(Failure, match=r"HTTP 429$"):
+            switch.is_on()
+
+
+def test_a_shelly_with_https_needs_its_port(tmp_path, monkeypatch):
+    with Plug("shelly2") as plug:
+        plug.refusals = [307]
+        with pytest.raises(Failure, match="write ipport=443"):
+            Switch("shelly", "127.0.0.1", plug.port).is_on()
+    pem = tmp_path / "pem"
+    key = ("-newkey", "ed25519", "-nodes", "-keyout", pem, "-out", pem)
+    subprocess.run([tool("openssl"), "req", "-x509", "-subj", "/CN=shelly", *key], check=True)
+    with Plug("shelly2", password=PASSWORD, pem=pem) as plug:
+        monkeypatch.setattr("deploys.fencing.programs.switch.HTTPS", plug.port)
+        Switch("shelly", "127.0.0.1", plug.port, password=PASSWORD).set(False)
+        assert plug.changes == [False]
+
+
 def test_the_mock_agrees_with_curl_on_digest_authentication():
     with Plug("shelly2", password="a") as plug:
         url = f"http://127.0.0.1:{plug.port}/relay/0?turn=off"
