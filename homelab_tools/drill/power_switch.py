@@ -9,6 +9,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Sequence
 
+from deploys.fencing.by_hand import reach_script
 from deploys.fencing.documents import PROGRAM
 from homelab.hints import hint
 from homelab.site import Site, derived, power_switches
@@ -98,7 +99,7 @@ class SwitchCourse(Course):
         self._on_any(drain.uncordon_script(name))  # the health check follows
 
     def _cycle(self) -> str:
-        """Switch off and on again. Returns why the switch has not confirmed "off"."""
+        """Switch off and on again. Returns why the service would not take the machine for off."""
         name, planes = self.machine.name, self._planes()
         arm = (
             f"{DISARM}\nsystemd-run --quiet --collect --unit={TIMER} --on-active={TIMER_S} "
@@ -116,6 +117,8 @@ class SwitchCourse(Course):
                 self._off = self.locks.silent(SILENT_S / 2)
                 heard = min(self.locks.holds[one].heard for one in self._off)
                 self.record.began = self.record.marks["fault"] = heard
+                if self._off == [name]:
+                    failure = failure or self._still_answers(planes[0])
                 for _ in self._waiting(f"{name} is off", OFF_S - SILENT_S, 0.2):
                     if self._off != [name]:
                         break
@@ -129,6 +132,20 @@ class SwitchCourse(Course):
                     f"The switch of {name} may be off. Timers switch it on within {TIMER_S} s; "
                     "else do that yourself."
                 )
+
+    def _still_answers(self, plane: str) -> str:
+        """The service fences no machine whose address answers. AMT may do that without the host:
+        PingResponseEnabled of its AMT_GeneralSettings."""
+        name, address = self.machine.name, self.machine.address
+        reply = ssh.run(self.locks.logins[plane], reach_script([address], 1), SWITCH_S)
+        if reply.failure:
+            return f"{plane}: {reply.failure}"
+        if address not in reply.output.split():
+            return ""
+        return (
+            f"{address} answers {plane} while {name} is off, so {name} would never be fenced. "
+            "Turn AMT's response to ping off, or find the other device with this address"
+        )
 
     def _planes(self) -> list[str]:
         return [one.name for one in derived.control_planes(self.site) if one != self.machine]

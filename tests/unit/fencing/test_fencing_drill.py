@@ -4,6 +4,7 @@ import sys
 
 import pytest
 
+from deploys.fencing.by_hand import reach_script
 from deploys.fencing.documents import PROGRAM
 from homelab.site import PowerSwitch
 from homelab_tools.drill import course, power_switch
@@ -24,8 +25,11 @@ class Wired(Rack):
     """``behind``: the machines at the plug. ``fails``: the step that fails."""
 
     behind, fails, interrupts = ("w1",), "", False
+    probe = Reply("answering:\n")
 
     def run(self, name, script, seconds):
+        if script == reach_script([W1.address], 1):
+            return Reply(f"answering: {W1.address}\n") if self.has("w1") else self.probe
         step = (
             script.rpartition("\n")[2].removeprefix(PROGRAM).split()[0] if PROGRAM in script else ""
         )
@@ -79,6 +83,8 @@ def test_the_right_plug_is_verified(drill):
         ({"behind": ("cp2", "w1")}, "cp2, w1 went silent"),
         ({"boots": False}, "has not booted"),
         ({"fails": "off"}, "it fails"),
+        ({"probe": Reply(f"answering: {W1.address}\n")}, "answers cp1 while w1 is off"),
+        ({"probe": Reply("", "no route")}, "cp1: no route"),
         ({"interrupts": True}, "KeyboardInterrupt"),
     ],
 )
