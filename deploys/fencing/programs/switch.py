@@ -131,7 +131,7 @@ class Switch:
             time.sleep(THROTTLE_S)
             status, body = self._ask(path)
         if status != 200:
-            fix = "; check its password" * (status == 401)
+            fix = {401: "; check its password", 404: "; check its agent and plug"}.get(status, "")
             fix += f"; if it uses HTTPS, write ipport={HTTPS}" * (status // 100 == 3)
             raise self._failure(f"answers with HTTP {status}{fix}")
         try:

@@ -48,7 +48,7 @@ def test_no_doubtful_answer_counts_as_off(pair, monkeypatch):
         return str(failure.value)
 
     assert "password" in refused(replace(switch, password="heim"))
-    assert refused(replace(switch, plug=2))
+    assert "plug" in refused(replace(switch, plug=2)).partition("; check")[2]
     plug.stuck = True
     assert "is not off" in refused(switch)
     plug.dead = True
