@@ -31,7 +31,7 @@ from homelab.site.early import print_faults
 from homelab.site.fault import without_secrets
 from homelab.site.inventory import load_inventory
 from homelab.site.lock import has_own_lock, missing_lock, used_versions
-from homelab.site.ports import NODE_PORTS, needed_ports, node_ports_on_wire
+from homelab.site.ports import NODE_PORTS, needed_ports, node_ports_on_wire, ports
 from homelab.site.rules.backup import weaknesses
 from homelab.site.rules.cilium import value_at
 from homelab.site.rules.own_settings import PARTS
@@ -237,7 +237,16 @@ def _facts(site: Site) -> Iterator[tuple[str, str]]:
     yield "VPN, admins", f"{admins}, for SSH and the API" if admins else "none"
     yield "node ports", f"{NODE_PORTS}, reachable only from {_node_port_sources(site)}"
     yield "from the world", _from_the_world(site)
+    if network.ipv6_accept_ra:
+        yield "IPv6", _ipv6(site)
+    if network.mdns:
+        yield "mDNS", "accepted from the same link"
     yield "artefacts", f"{site.artefacts.source}{base}"
+    if kubernetes.mirrors or kubernetes.spegel:
+        mirrors = (f"{one.url} for {', '.join(one.registries)}" for one in kubernetes.mirrors)
+        yield "mirrors", "\n".join(mirrors) or "left to Spegel"
+    if kubernetes.runtimes:
+        yield "runtimes", ", ".join(one.name for one in kubernetes.runtimes)
     tool = gitops.TITLES.get(gitops.tool(site))
     yield "applications", f"from Git, by {tool}" if tool else "no platform is declared"
     yield "backup", _backup(site)
@@ -247,7 +256,33 @@ def _facts(site: Site) -> Iterator[tuple[str, str]]:
         yield "power switches", "; ".join(switches)
     if site.deploys:
         yield "own deploys", ", ".join(site.deploys)
+    if added := _host_settings(site):
+        yield "host settings", added
     yield "own settings", _own_settings(site) or "none"
+
+
+def _ipv6(site: Site) -> str:
+    """IPv6 has no NAT, so these ports need no forwarding on the router."""
+    opened = dict.fromkeys(
+        f"{port.number}/{port.protocol}"
+        for machine in site.machines
+        for port in ports(site, machine)
+        if port.number and "world" in port.sources
+    )
+    exposed = f"; open to the internet unless the router blocks it: {', '.join(opened)}"
+    return f"from router advertisements{exposed if opened else ''}"
+
+
+def _host_settings(site: Site) -> str:
+    """The names in all ``Host(…)``, without values and contents."""
+    hosts = [site.host, *(machine.host for machine in site.machines)]
+    kinds = {
+        "packages": {name for host in hosts for name in host.packages},
+        "sysctls": {name for host in hosts for name in host.sysctls},
+        "modules": {name for host in hosts for name in host.modules},
+        "files": {file.path for host in hosts for file in host.files},
+    }
+    return "\n".join(f"{kind}: {', '.join(sorted(kinds[kind]))}" for kind in kinds if kinds[kind])
 
 
 def _backup(site: Site) -> str:

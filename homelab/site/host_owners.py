@@ -34,8 +34,8 @@ SYSCTLS = {
     "net.bridge.bridge-nf-call-ip*tables": "Services between pods of one bridge need it",
     "net.ipv4.ip_local_port_range":
         "the node ports and drift's list of open ports rely on the default range",
-    "fs.inotify.max_user_instances fs.inotify.max_user_watches":
-        "the deploy already raises it for kubelet and pods",
+    "fs.inotify.max_user_instances": "the deploy already raises it to 8192",
+    "fs.inotify.max_user_watches": "the deploy already raises it to 524288",
     # setupKernelTunables in Kubernetes' pkg/kubelet/cm/container_manager_linux.go
     "vm.overcommit_memory vm.panic_on_oom kernel.panic kernel.panic_on_oops "
     "kernel.keys.root_maxkeys kernel.keys.root_maxbytes": "kubelet needs its own value",
@@ -55,6 +55,7 @@ OF_KUBE_PROXY = {
     "net.netfilter.nf_conntrack_tcp_timeout_established "
     "net.netfilter.nf_conntrack_tcp_timeout_close_wait": "kube-proxy sets it at each start",
 }
+OF_IPV6 = {"net.ipv6.conf.all.disable_ipv6": "network.ipv6_accept_ra needs IPv6"}
 
 UNITS = {
     "kubelet containerd crio haproxy keepalived homelab* ssh sshd dbus nftables networking "
@@ -73,6 +74,8 @@ FILES = {
     "/etc/kubernetes/* /etc/cni/* /opt/cni/* /etc/default/kubelet /var/lib/kubelet/config.yaml "
     "/var/lib/kubelet/kubeadm-flags.env /var/lib/kubelet/pki/* /var/lib/kubelet/pods/* "
     "/var/lib/etcd/* /var/lib/calico/*": "it belongs to Kubernetes, which the deploy configures",
+    "/etc/containerd/certs.d/* /etc/containers/registries.conf*":
+        "the deploy configures registries from kubernetes.mirrors",
     "/etc/containerd/* /etc/containers/* /etc/crio/* /etc/crictl.yaml /var/lib/containerd/* "
     "/var/lib/containers/*": "it belongs to the container runtime, which the deploy configures",
     " ".join(f"/usr/local/bin/{name}" for name in _PROGRAMS.split()) + " /usr/local/libexec/crio/*":
@@ -95,7 +98,9 @@ def reason(table: Mapping[str, str], name: str) -> str:
 
 def of_sysctl(site: Site, name: str) -> str:
     cilium = OF_CILIUM if site.kubernetes.cni == "cilium" else {}
-    return reason(SYSCTLS | cilium | (OF_KUBE_PROXY if site.kubernetes.kube_proxy else {}), name)
+    kube_proxy = OF_KUBE_PROXY if site.kubernetes.kube_proxy else {}
+    ipv6 = OF_IPV6 if site.network.ipv6_accept_ra else {}
+    return reason(SYSCTLS | cilium | kube_proxy | ipv6, name)
 
 
 def of_unit(name: str) -> str:

@@ -226,6 +226,10 @@ def _how_to_fix(error: BaseException, source: str) -> str:
     variable = re.search(r"(?:environ|getenv)\W+(?:get\W+)?(\w+)", source)
     if variable and not isinstance(error, NameError):
         return f"set the environment variable {variable[1]}"
+    if isinstance(error, FileNotFoundError):
+        if str(error.filename).startswith("~"):
+            return 'write Path("~/…").expanduser(), because Python does not expand ~'
+        return "create that file, or correct its path, which is relative to the current folder"
     found = re.search(r"name '(\w+)'", str(error))
     name = found[1] if found else ""
     if re.search(r"hosts\(|__file__", source) and name not in ("_site", "hosts"):
@@ -266,6 +270,8 @@ def _how_to_fix_name(name: str, is_import: bool) -> str:
         return f"import {name} from homelab.site, as the others"
     if name in sys.stdlib_module_names and not is_import:
         return f"write import {name} at the top of the file"
+    if name == "Path":
+        return "write from pathlib import Path at the top of the file"
     if name == "_site":
         return "write _site = Site(…), with the _, above this line"
     if name[:1].isupper() or name.lower() in known:

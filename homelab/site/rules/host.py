@@ -13,6 +13,7 @@ from homelab.site.host import Host, HostFile
 from homelab.site.host_settings import read_secret
 from homelab.site.model import Site
 from homelab.site.rules.access import stat_file
+from homelab.site.rules.meant import BOOLS
 from homelab.site.rules.rule import items, machines, repeated_keys, rule
 from homelab.site.text_file import TextFileError
 
@@ -70,7 +71,8 @@ def host_file_path(site: Site) -> Iterator[Fault]:
     for field, file in _files(site):
         field, path = f"{field}.path", file.path
         if not PATH.fullmatch(path) or len(path) > MOST_IN_PATH:
-            fix = f"write up to {MOST_IN_PATH} letters, digits and ._-@+:, like /etc/multipath.conf"
+            fix = 'write a path like "/etc/multipath.conf", '
+            fix += f"of up to {MOST_IN_PATH} letters, digits and ._-@+:,"
             yield Fault(field, path, "is no absolute path of a file", fix)
         elif not path.startswith(host_owners.FOLDERS):
             problem = "is in a folder that the kernel or Debian's packages manage"
@@ -102,7 +104,8 @@ def host_file_content(site: Site) -> Iterator[Fault]:
     for field, file in _files(site):
         if (file.content is None) == (file.secret_file is None):
             problem = "needs either content or secret_file"
-            yield Fault(field, file, problem, 'write one of them; an empty file has content="\\n"')
+            fix = "write HostFile(path=…, content=…) or HostFile(path=…, secret_file=…)"
+            yield Fault(field, file, problem, f'{fix}; an empty file has content="\\n"')
         elif "PRIVATE KEY-----" in (file.content or ""):
             fix = 'save it outside of Git, and write secret_file="PATH"'
             yield Fault(f"{field}.content", file.content, "has a private key", fix)
@@ -158,7 +161,7 @@ def host_file_restart(site: Site) -> Iterator[Fault]:
     for field, file in _files(site):
         if file.restart is None:
             continue
-        if not UNIT.fullmatch(file.restart):
+        if not UNIT.fullmatch(file.restart) or file.restart.lower() in BOOLS:
             problem, fix = "is no name of a systemd unit", 'write one name, like "iscsid"'
             yield Fault(f"{field}.restart", file.restart, problem, fix)
         elif why := host_owners.of_unit(file.restart):

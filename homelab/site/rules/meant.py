@@ -11,11 +11,27 @@ from typing import Any, NamedTuple
 
 from homelab.site.declared import MISSING, Declared, fields
 from homelab.site.fault import SECRET_FIELD
+from homelab.site.host import HostFile
+from homelab.site.model import Bgp, Platform
 from homelab.site.rules.hints import KEYS, SYNONYMS, choices_of, fits, is_record, read_hint
 from homelab.site.rules.rule import closest_name
+from homelab.site.runtimes import Mirror
 
 BOOLS = {"yes": True, "true": True, "on": True, "1": True,
          "no": False, "false": False, "off": False, "0": False}  # fmt: skip
+# The fix for a key that other programs have, and that means something else or nothing here.
+OTHER_WAYS: dict[tuple[type[Declared], str], str] = {
+    (record, key): fix
+    for record, keys, fix in (
+        (Mirror, "user username password", "name a file with USER:PASSWORD as login_file"),
+        (Mirror, "insecure skip_verify", "declare its certificate as ca, or use an http:// URL"),
+        (HostFile, "source src", 'write content=Path("FILE").read_text(), or secret_file="FILE"'),
+        (Platform, "url", "write it as repository"),
+        (Platform, "branch tag", "write it as revision"),
+        (Bgp, "password", "remove it, also on the router: the sessions have no password"),
+    )
+    for key in keys.split()
+}
 
 
 class Named(NamedTuple):
@@ -66,6 +82,8 @@ def _list_meant(value: Any, element: Any) -> Any:
         return MISSING if MISSING in records else tuple(records)
     if value in (None, MISSING) and not choices_of(element):
         return ()
+    if isinstance(value, str) and re.fullmatch(r"\S+ AAAA\S+", value):  # one public SSH key
+        return (value,) if fits(value, element) else MISSING
     words = re.findall(r"[^,;|+\s]+", value) if isinstance(value, str) else []
     return tuple(words) if words and all(fits(word, element) for word in words) else MISSING
 
@@ -104,7 +122,7 @@ def name_values(record: Declared, hint: type[Declared]) -> dict[str, Named]:
         fitting = [name for name in left if fits(given, fields(hint)[name])] or left
         only = fitting[0] if len(fitting) == 1 and len(required) == len(record.unknown) else None
         choice = _field_of_choice(key, given, hint)
-        if SECRET_FIELD.search(key) or (choice and choice not in free):
+        if SECRET_FIELD.search(key) or (hint, key) in OTHER_WAYS or (choice and choice not in free):
             continue
         part = choice or _field_of_part(key, hint, free)
         similar = KEYS.get(key) if KEYS.get(key) in others else closest_name(key, left)
@@ -167,6 +185,8 @@ def _closest_field(key: str, given: Any, hint: type[Declared], names: Iterable[s
 
 def find_owner(key: str, record: Declared, hint: type[Declared]) -> str:
     """The fix for an unknown key of a record that no free field is meant by: where it belongs."""
+    if fix := OTHER_WAYS.get((hint, key)):
+        return fix
     if field := _field_of_choice(key, record.unknown[key], hint):
         return f"remove it: {SYNONYMS.get(key, key)!r} belongs into {field}"
     owners = _owners(key)

@@ -46,6 +46,8 @@ def platform_ssh(site: Site) -> Iterator[Fault]:
     url = site.platform.repository if site.platform else None
     if url is None or ssh_server(url) or not REPOSITORY.fullmatch(url):
         return
+    if tool(site) == FLUX and "@" in url:  # a mistyped SSH URL: platform_flux reports it
+        return
     for field in ("deploy_key", "host_keys"):
         if value := getattr(site.platform, field):
             fix = 'remove it, or write the repository like "git@git.example.org:me/rack.git"'
@@ -66,7 +68,9 @@ def platform_deploy_key(site: Site) -> Iterator[Fault]:
 def platform_host_keys(site: Site) -> Iterator[Fault]:
     """A host key is a line of ssh-keyscan without its first column."""
     for path, key in items("platform.host_keys", site.platform.host_keys if site.platform else ()):
-        if not HOST_KEY.fullmatch(key):
+        if key.startswith("#"):
+            yield Fault(path, key, "is a comment of ssh-keyscan", "remove it")
+        elif not HOST_KEY.fullmatch(key):
             fix = 'write it like "ssh-ed25519 AAAA…", without the name of the host'
             yield Fault(path, key, "is not a public SSH key", fix)
 
@@ -94,15 +98,16 @@ def platform_flux(site: Site) -> Iterator[Fault]:
         fix = f'write all 40 digits, or "refs/heads/{revision}" for a branch'
         yield Fault("platform.revision", revision, "is too short for a commit in Flux", fix)
     server = ssh_server(url)
-    if REPOSITORY.fullmatch(url) and not url.startswith(("http://", "https://", "ssh://")):
-        login, _, folder = url.partition(":")
-        whole = f"ssh://{login}/{folder.lstrip('/')}" if server else "https://git.example.org/a.git"
+    schemes = ("http://", "https://", "ssh://") if server else ("http://", "https://")
+    if REPOSITORY.fullmatch(url) and not url.startswith(schemes):
+        parts = re.fullmatch(r"(?:ssh://)?(\w+@[\w.-]+)[:/]+(.+)", url)
+        whole = f"ssh://{parts[1]}/{parts[2]}" if parts else "https://git.example.org/a.git"
         yield Fault("platform.repository", url, "is no URL that Flux takes", f'write "{whole}"')
     if server and not site.platform.deploy_key:
         fix = 'write the path of a private key, like ".homelab/homelab/deploy-key"'
         yield Fault("platform.deploy_key", None, "is missing: Flux needs it for SSH", fix)
     if server and not site.platform.host_keys:
-        fix = f"write each line of `{' '.join(server.keyscan)}`, without its first column"
+        fix = f"write each key from `{' '.join(server.keyscan)}`, without its first column"
         yield Fault("platform.host_keys", (), "is empty: Flux knows no SSH host", fix)
 
 

@@ -21,6 +21,9 @@ def range_syntax(site: Site) -> Iterator[Fault]:
         given = getattr(site.network, field)
         if given is not None and text.address_range(given) is None:
             example = text.meant_range(given) or "192.168.0.200-192.168.0.239"
+            is_routed = site.network.bgp and field == "load_balancer_range"
+            if is_routed and (block := text.network(given)) and block.num_addresses > 2:
+                example = f"{block[1]}-{block[-2]}"
             fix = f'write two addresses and a dash, like "{example}"'
             yield Fault(f"network.{field}", given, "is no range of IPv4 addresses", fix)
 

@@ -35,6 +35,9 @@ def runtime_path(site: Site) -> Iterator[Fault]:
         if not re.fullmatch(r"(/[A-Za-z0-9_.+-]+)+", one.path):
             fix = 'write it like "/usr/bin/crun", without arguments'
             yield Fault(f"{field}.path", one.path, "is no absolute path of a program", fix)
+        elif "/containerd-shim-" in one.path:  # the deploy sets it as BinaryName of runc's shim
+            fix = 'write a program with the commands of runc, like "/usr/bin/crun"'
+            yield Fault(f"{field}.path", one.path, "is a containerd shim, not an OCI runtime", fix)
 
 
 @rule
@@ -42,5 +45,6 @@ def runtime_nodes(site: Site) -> Iterator[Fault]:
     """A machine's declared labels match the selector."""
     for field, one in items(FIELD, site.kubernetes.runtimes):
         if one.node_selector and not any(selects(one, m.labels) for _, m in machines(site)):
-            fix = "add these labels to the machines that have the runtime, or remove it"
-            yield Fault(f"{field}.node_selector", one.node_selector, "matches no machine", fix)
+            fix = "write the same labels={…} in each Machine(…) that has the runtime, or remove it"
+            problem = "matches no machine's labels in the inventory"
+            yield Fault(f"{field}.node_selector", one.node_selector, problem, fix)
