@@ -8,6 +8,7 @@ from __future__ import annotations
 import typing
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
+from pathlib import PurePath
 from typing import Any
 
 from homelab.site.declared import MISSING, NO_DEFAULT, Declared, fields
@@ -25,7 +26,7 @@ from homelab.site.rules.hints import (
     is_record,
     read_hint,
 )
-from homelab.site.rules.meant import find_owner, means_none, name_values, value_meant
+from homelab.site.rules.meant import OTHER_WAYS, find_owner, means_none, name_values, value_meant
 from homelab.site.rules.rule import suggest_name
 
 RULES = ("unknown-key", "missing-key", "missing-name", "wrong-type", "unknown-choice")
@@ -122,7 +123,7 @@ def _record_faults(value: Declared, hint: type[Declared], prefix: str) -> Iterat
             fix = f'did you mean "{name}"?{own}'
             if named[name].value is not given:
                 fix = f"write {name}={_show(named[name].value, name)}"
-        elif SECRET_FIELD.search(key):
+        elif SECRET_FIELD.search(key) and (hint, key) not in OTHER_WAYS:
             fix = _fix_for_secret(hint)
         problem, meant = f"{hint.__name__} has no such key", (path,) if name else ()
         fault = Fault(f"{prefix}{key}", given, problem, fix, rule="unknown-key", meant=meant)
@@ -183,6 +184,9 @@ def _unknown_choice(value: str, hint: Any, path: str) -> Fault:
 def _wrong_type(value: Any, hint: Any, path: str) -> Fault:
     """The fault for a value that is no ``hint``. The fix has the value that was meant, if it is
     known, else an example."""
+    if isinstance(value, PurePath) and path.endswith((".content", ".ca", ".authority")):
+        fix = "add .read_text() to it"
+        return Fault(path, value, "must be the file's text", fix, rule="wrong-type")
     _, origin, parts, _ = read_hint(hint)
     if is_record(hint):
         article = "an" if hint.__name__[0] in "AEIO" else "a"
@@ -206,6 +210,8 @@ def _wrong_type(value: Any, hint: Any, path: str) -> Fault:
         fix = f"write {_show(meant, path)}"
         if isinstance(value, tuple | list) and origin is not tuple:
             fix += " without the comma behind it, or the brackets around it"
+        elif isinstance(value, str) and meant == (value,) and fix.endswith("…"):  # comma cut off
+            fix = 'write ("…",), with the comma'
     elif isinstance(value, tuple) and value and is_record(hint) and isinstance(value[0], hint):
         fix = "remove the brackets around it" if path.endswith("]") else "keep one of them"
     return _with_meant(Fault(path, value, f"must be {wanted}", fix, rule="wrong-type"), hint)
