@@ -181,8 +181,11 @@ def ask_all(hosts: list[Host], ask: Callable[[Host], T]) -> dict[str, T]:
                     faults.append(f"{target.name}: {type(error).__name__} {error}".strip())
 
     pool = Pool(1 if current.config.PARALLEL == 1 else None)
-    gevent.joinall([pool.spawn(ask_one, target) for target in hosts])
+    asked = [pool.spawn(ask_one, target) for target in hosts]
+    gevent.joinall(asked)
     refuse(sorted(faults))
+    for one in asked:
+        one.get()  # gevent only prints any other error, and a check or a lock would be skipped
     return answers
 
 

@@ -3,6 +3,7 @@ sandbox."""
 
 from __future__ import annotations
 
+import shlex
 import sys
 import time
 from collections.abc import Iterator
@@ -17,6 +18,7 @@ from pyinfra.context import ctx_state
 
 from operations import run
 from tests.unit.operations.sandbox import Machine, Output, Sandbox, tool, wait_until
+from tests.workstation import Mac
 
 HERE = Path(__file__).parent
 REPO = HERE.parents[2]
@@ -30,6 +32,7 @@ class Rack:
         self.sandbox, self.folder = sandbox, folder
         self.a, self.b = (sandbox.machine(name, f"10.9.0.{n}") for n, name in enumerate("ab", 1))
         self.pool = ThreadPoolExecutor()
+        self.variables = {"PYTHONPATH": str(REPO)}
         for machine in (self.a, self.b):
             machine.write("/etc/machine-id")
             server = f"{sys.executable} {HERE / 'ssh_machine.py'} {machine.address} {machine.root}"
@@ -50,8 +53,9 @@ class Rack:
             for m in (self.a, self.b)
         ]  # fmt: skip
         (folder / "inventory.py").write_text(f"machines = {hosts!r}\n")
+        variables = shlex.join(f"{name}={value}" for name, value in self.variables.items())
         script = (
-            f"cd {folder}; export PYTHONPATH={REPO} PYINFRA_PROGRESS=off "
+            f"cd {folder}; export {variables} PYINFRA_PROGRESS=off "
             f"LIMIT_S={limit}; {PYINFRA} --config {REPO}/config.py -y inventory.py "
             # not with exec, because nsenter stops itself together with its child
             f"{HERE / 'contact_deploy.py'} & echo $! >pid; wait $!"
@@ -73,6 +77,15 @@ def rack(sandbox: Sandbox, tmp_path: Path) -> Iterator[Rack]:
 
 def has(machine: Machine, file: str) -> bool:
     return machine.path(file).exists()
+
+
+def test_a_mac_takes_the_locks_and_runs_steps_by_ssh(rack, tmp_path):
+    mac = Mac(tmp_path / "mac")
+    rack.variables = mac.variables
+    said = rack.deploy("laptop", "touch /run/first").result(timeout=100)
+    assert (said.code, mac.refused) == (0, []), said.err
+    assert has(rack.a, "/run/second")
+    assert has(rack.b, "/run/second")
 
 
 JUMP = """Host *
@@ -131,6 +144,12 @@ def test_a_query_that_hangs_is_given_up(
     with ctx_state.use(State(inventory, Config())), pytest.raises(DeployError):
         run.ask_all([inventory.get_host("x1")], lambda _: gevent.sleep(9))
     assert "x1: no answer within 0.1 s" in caplog.text
+
+
+def test_an_unexpected_error_in_a_query_ends_the_run():
+    inventory = Inventory((["x1"], {}))
+    with ctx_state.use(State(inventory, Config())), pytest.raises(KeyError):
+        run.ask_all([inventory.get_host("x1")], lambda there: {}[there.name])
 
 
 def test_a_suspended_controller_loses_its_locks_and_stops(rack: Rack) -> None:
