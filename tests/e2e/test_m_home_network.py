@@ -112,6 +112,7 @@ def hosts(rig, client):
             "spec": {
                 "nodeName": name,
                 "terminationGracePeriodSeconds": 1,
+                "tolerations": [{"operator": "Exists"}],  # nothing would replace an evicted one
                 "containers": [container | {"command": ["/bin/sh", "-c", SERVE % name]}],
             },
         }
@@ -247,5 +248,5 @@ def test_without_the_lines_the_deploy_undoes_them(rig, cluster, client):
         return address != before and page(address, path="/")[0] in rig.nodes
 
     until("the workload answers in the node subnet", answers, True)
-    assert "5353" not in rig.root(rig.workers[-1], "nft list table inet homelab")
+    assert "dport 5353" not in rig.root(rig.workers[-1], "nft list table inet homelab")
     assert until_clean(rig, SETTLED_S).ids == set()
