@@ -58,18 +58,15 @@ def power_address(site: Site) -> Iterator[Fault]:
         elif power.address in (*taken, site.api.vip):
             problem = "is the address of a machine, or the VIP"
             yield Fault(f"{path}.address", power.address, problem, "write the switch's own")
-        elif power.address == site.network.gateway and _is_plug_on(power, 80):
+        elif power.address == site.network.gateway and _is_on_web_port(power):
             problem = "is network.gateway too, which would get the plug's password"
             yield Fault(f"{path}.address", power.address, problem, "write the plug's own")
         if power.ipport is not None and not 0 < power.ipport < 2**16:
             yield Fault(f"{path}.ipport", power.ipport, "is not a port", "write 1 to 65535")
-        elif _is_plug_on(power, 443):
-            problem = "is the port of HTTPS, but smart plugs are asked by plain HTTP"
-            yield Fault(f"{path}.ipport", power.ipport, problem, "remove it")
 
 
-def _is_plug_on(power: PowerSwitch, port: int) -> bool:
-    return power.agent in SMART_PLUGS and (power.ipport or AGENTS[power.agent].port) == port
+def _is_on_web_port(power: PowerSwitch) -> bool:
+    return power.agent in SMART_PLUGS and power.ipport in (None, 80, 443)
 
 
 def _fix_for_address(power: PowerSwitch) -> str:
@@ -151,7 +148,7 @@ def power_shared(site: Site) -> Iterator[Fault]:
     def outlet(power: PowerSwitch) -> str:
         """Without the agent and its usual port: a BMC has IPMI and Redfish."""
         agent = AGENTS[power.agent]
-        port = None if power.ipport == agent.port else power.ipport
+        port = None if power.ipport in (agent.port, 443) else power.ipport
         plug = 0 if power.plug is None else power.plug - agent.plugs.start
         system = str(power.options.get("systems_uri", "")).rstrip("/")
         return f"{power.address} {port} {plug} {system}"

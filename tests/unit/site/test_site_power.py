@@ -64,6 +64,10 @@ def test_another_network_at_home_and_a_forwarded_port_are_valid():
     assert faults(address="192.168.10.1", ipport=8054) == []
 
 
+def test_a_smart_plug_may_use_https():
+    assert faults(ipport=443) == []
+
+
 def test_the_advice_for_ssl_insecure_is_valid(file):
     file.write_text("geheim")
     bmc = {"agent": "fence_redfish", "username": "admin", "password_file": str(file)}

@@ -18,7 +18,8 @@ CASES: list[Case] = [
     _with("power-address", "address", address="plug.lan"),
     _with("power-address", "address", address=MACHINES[1].address),
     _with("power-address", "address", address="192.168.10.1"),
-    *(_with("power-address", "ipport", ipport=port) for port in (0, 443)),
+    _with("power-address", "address", address="192.168.10.1", ipport=443),
+    _with("power-address", "ipport", ipport=0),
     *(
         _with("address-special", "address", address=address)
         for address in ("192.168.10.255", "127.0.0.1", "0.0.0.0")
@@ -42,7 +43,13 @@ CASES: list[Case] = [
     *(_with("power-password", "password_file", password_file=f) for f in ("/tmp", "/etc/passwd")),
     *(
         ("power-shared", f"{OTHER}.address", {OWN: PLUG, OTHER: PLUG.replace(**same)})
-        for same in ({}, {"plug": 1}, {"ipport": 80}, {"agent": "shelly", "plug": 0})
+        for same in (
+            {},
+            {"plug": 1},
+            {"ipport": 80},
+            {"ipport": 443},
+            {"agent": "shelly", "plug": 0},
+        )
     ),
     (
         "power-cluster",
