@@ -1,10 +1,10 @@
 """An application with one pod survives its machine: docs/operate/fencing.md."""
 
-import statistics
 import time
 
 import pytest
 
+from bench.results import FOLDER
 from deploys.fencing import by_hand, documents
 from deploys.fencing.programs.state import State
 from tests.e2e.support import fencing
@@ -12,6 +12,7 @@ from tests.e2e.support.drift import drift
 from tests.e2e.support.fencing import homelab, until
 from tests.e2e.support.health import wait_until_healthy
 from tests.e2e.support.pyinfra import changes, deploy, without_gates
+from tests.e2e.support.report import Report
 from tests.e2e.test_4_flapping import busy_cores, packet_loss
 
 pytestmark = pytest.mark.long
@@ -45,6 +46,20 @@ def plugs(rig, writer):
         yield plugs
 
 
+@pytest.fixture(scope="module")
+def measure(rig, writer):
+    """Waits until the pod writes on another node, and saves the times. Returns the first one."""
+    report = Report(rig, FOLDER, "fencing", "A StatefulSet's pod on a fenced node")
+
+    def moved(title, dead, began):
+        scheduled, written = writer.moved(dead, began, 240)
+        figures = {"scheduled": scheduled, "first write": written}
+        report.put(title, title, {"scheduled": GOAL_S}, figures)
+        return scheduled
+
+    return moved
+
+
 def test_by_hand(rig, writer, record_property):
     dead, plane = writer.node(), rig.control_planes[0]
     refused = homelab(rig, "fence", dead, "-y")
@@ -65,29 +80,42 @@ def test_by_hand(rig, writer, record_property):
     until("the service deletes itself", lambda: not rig.lab.run_on(plane, gone).returncode, 150)
 
 
-def test_five_power_cuts(rig, writer, plugs, record_property):
+def test_five_power_cuts(rig, writer, plugs, measure):
     times = []
     for _ in range(5):
         plugs.arm()
         dead, began = writer.node(), time.time()
         rig.lab.kill(dead)
-        times.append(writer.moved(dead, began))
+        times.append(measure("a worker loses power", dead, began))
         writer.await_return(dead)
-    for what, seconds in zip(("scheduled", "first record"), zip(*times, strict=True), strict=True):
-        figures = f"median {statistics.median(seconds)} s, maximum {max(seconds)} s"
-        record_property(what, figures)
-        print(f"{what}: {figures}")
     assert len(plugs.told("is fenced")) == 5
-    assert max(scheduled for scheduled, _ in times) <= GOAL_S
+    assert max(times) <= GOAL_S
 
 
-def test_a_cut_cable_while_the_machine_keeps_writing(rig, writer, plugs):
+def test_a_cut_cable_while_the_machine_keeps_writing(rig, writer, plugs, measure):
     plugs.arm()
     cut, began = writer.node(), time.time()
     rig.lab.cut(cut)
-    scheduled, _ = writer.moved(cut, began)
+    scheduled = measure("a worker's network cable is cut", cut, began)
     assert writer.written_by(cut, began + 5)
     writer.await_return(cut)
+    assert scheduled <= GOAL_S
+
+
+def test_a_control_plane_that_leads_everything_loses_power(rig, writer, plugs, measure):
+    """In a rack of three machines, each node is a control plane."""
+    dead = rig.control_planes[-1]
+    writer.prefer(dead)
+    try:
+        fencing.lead_everything(rig, dead)
+        plugs.arm()
+        began = time.time()
+        rig.lab.kill(dead)
+        title = "a control plane node with the VIP and all leaders loses power"
+        scheduled = measure(title, dead, began)
+        writer.await_return(dead)
+    finally:
+        writer.to_a_worker()
     assert scheduled <= GOAL_S
 
 
@@ -116,7 +144,7 @@ def test_drift_and_a_second_deploy_find_nothing(rig, plugs):
     time.sleep(documents.settings(site, site.machines[0]).quiet_s)
 
 
-def test_the_control_plane_that_is_fencing_dies(rig, writer, plugs):
+def test_the_control_plane_that_is_fencing_dies(rig, writer, plugs, measure):
     plugs.arm()
     cut, holders = writer.node(), []
 
@@ -128,7 +156,7 @@ def test_the_control_plane_that_is_fencing_dies(rig, writer, plugs):
     plugs.before_off, began = kill_the_holder, time.time()
     rig.lab.cut(cut)
     try:
-        writer.moved(cut, began, 240)
+        measure("a cable is cut, and the node that is fencing loses power", cut, began)
     finally:
         for name in holders:
             rig.lab.start(name)

@@ -19,8 +19,10 @@ from homelab.installation import python
 from homelab.paths import CONTROL_PLANE
 from homelab_tools.lab import plan
 from homelab_tools.lab.paths import CILIUM_PROGRAMS, REPO, cilium_programs
-from tests.e2e.support import messages, sites
+from tests.e2e.support import balancers, messages, sites
 from tests.e2e.support.cluster import Cluster, ready
+from tests.e2e.support.drifts.drift import KUBECTL
+from tests.e2e.support.etcd import lead
 from tests.e2e.support.health import wait_until_healthy
 from tests.e2e.support.rig import INVENTORY
 from tests.e2e.support.waiting import Condition, wait_for
@@ -36,6 +38,11 @@ while sleep 0.2; do
   echo "$number $NODE `date +%s`" >>/data/records
   sync /data/records
 done"""
+REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
+PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
+WORKER = {"matchExpressions": [{"key": CONTROL_PLANE, "operator": "DoesNotExist"}]}
+ON_WORKERS = {REQUIRED: {"nodeSelectorTerms": [WORKER]}}
+LEADERS = ("kube-controller-manager", "kube-scheduler")
 ETCDCTL, STATE = local_etcdctl(seconds=20), etcd.PREFIX + state.NAME
 
 
@@ -53,6 +60,26 @@ def until(what, met, seconds):
     return wait_for([Condition(what, lambda: "" if met() else "not yet")], seconds)
 
 
+def lead_everything(rig, name):
+    """Give this control plane the VIP, and the leadership of etcd and of both controllers."""
+    others = [one for one in rig.control_planes if one != name]
+    read = (
+        f"{KUBECTL} -n kube-system get lease {' '.join(LEADERS)} -o jsonpath={{..holderIdentity}}"
+    )
+    processes = "|".join(one[:15] for one in LEADERS)  # the kernel cuts the names
+    try:
+        for one in others:
+            rig.root(one, f"pkill -STOP -x '{processes}'")
+        until("it has both Leases", lambda: rig.root(name, read).count(f"{name}_") == 2, 90)
+    finally:
+        for one in others:
+            rig.root(one, f"pkill -CONT -x '{processes}'")
+    time.sleep(15)  # the old leaders end, and kubelet starts them again
+    wait_until_healthy(rig)
+    balancers.move_to(rig, name)
+    lead(rig, name)
+
+
 class Writer:
     def __init__(self, rig, cluster, folder):
         self.rig, self.cluster, self.file = rig, cluster, folder / "records"
@@ -65,6 +92,22 @@ class Writer:
         name, now = self.pod().spec.node_name, time.time()
         until("it writes", lambda: self.written_by(name, now), 60)
         return name
+
+    def prefer(self, name):
+        """Move the pod to this node. From there it may go to any other one."""
+        term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [name]}]}
+        wanted = {REQUIRED: None, PREFERRED: [{"weight": 100, "preference": term}]}
+        self._place(wanted, [name])
+
+    def to_a_worker(self):
+        self._place(ON_WORKERS | {PREFERRED: None}, self.rig.workers)
+
+    def _place(self, affinity, names):
+        old = self.pod().metadata.uid
+        change = {"spec": {"template": {"spec": {"affinity": {"nodeAffinity": affinity}}}}}
+        self.cluster.apps.patch_namespaced_stateful_set(NAME, NAMESPACE, change)
+        until("the pod is replaced", lambda: self.pod().metadata.uid != old, 120)
+        assert self.node() in names
 
     def records(self):
         """Without a line that is being written."""
@@ -111,9 +154,8 @@ def writer(rig):
         "env": [{"name": "NODE", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}}],
         "volumeMounts": [{"name": "data", "mountPath": "/data"}],
     }
-    terms = [{"matchExpressions": [{"key": CONTROL_PLANE, "operator": "DoesNotExist"}]}]
-    workers = {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": terms}}
-    spec = {"containers": [container], "affinity": {"nodeAffinity": workers}}
+    spec = {"containers": [container], "affinity": {"nodeAffinity": ON_WORKERS}}
+    spec["tolerations"] = [{"key": CONTROL_PLANE, "operator": "Exists"}]
     spec["volumes"] = [{"name": "data", "hostPath": {"path": f"{CILIUM_PROGRAMS}/{folder.name}"}}]
     template = {"metadata": {"labels": {"app": NAME}}, "spec": spec}
     stateful = {"selector": {"matchLabels": {"app": NAME}}, "template": template}
@@ -128,7 +170,10 @@ def writer(rig):
 
 
 class Plugs:
-    """One for each worker, on the lab's gateway. Their threads must not read ``rig.site``."""
+    """On the lab's gateway: one for each worker, and for the last control plane.
+
+    Their threads must not read ``rig.site``.
+    """
 
     def __init__(self, rig, stack):
         self.rig, self.planes, self.before_off = rig, rig.control_planes, None
@@ -136,7 +181,7 @@ class Plugs:
             name: stack.enter_context(
                 Plug("tasmota", (str(plan.GATEWAY), 0), switched=self._cable(name, stack))
             )
-            for name in rig.workers
+            for name in (self.planes[-1], *rig.workers)
         }
         receiver = rig.folder / "fencing-receiver"
         receiver.write_text(messages.OPTIONS)
@@ -177,6 +222,9 @@ class Plugs:
         until("the last case is over", lambda: self.state().case is None, 60)
         text = json.dumps(asdict(replace(self.state(), recent=())))
         self.rig.root(self.planes[0], f"{ETCDCTL} put {STATE} {shlex.quote(text)}")
+        for name in self.planes:  # a boot ends the receiver
+            if self.rig.lab.run_on(name, "systemctl is-active receiver").returncode:
+                messages.start(self.rig, name)
         time.sleep(25)
 
     def told(self, title):
