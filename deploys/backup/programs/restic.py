@@ -168,7 +168,15 @@ class Restic:
     def forget(self, snapshots: Iterable[str], prune: bool = True) -> None:
         """Delete the snapshots with these ids."""
         if ids := list(snapshots):
-            self.run("forget", "--quiet", *(["--prune"] if prune else []), "--", *ids)
+            # With --prune, 0.18.0 also deletes the data of a snapshot that it could not remove:
+            # https://github.com/restic/restic/issues/5233
+            self.run("forget", "--quiet", "--", *ids)
+            if prune:
+                self.prune()
+
+    def prune(self) -> None:
+        """Delete the data that no snapshot needs."""
+        self.run("prune", "--quiet")
 
     def unlock(self) -> None:
         """Remove the locks of dead processes, as a power cut leaves them."""

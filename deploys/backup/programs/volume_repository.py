@@ -24,7 +24,7 @@ def thin(settings: Settings) -> None:
     """Delete old snapshots that were made while pods wrote. The others wait for a drill."""
     restic = Restic(settings.volumes_repository)
     old = to_forget(copies(restic.snapshots(), settings), datetime.now(UTC))
-    when_unlocked(restic, lambda: restic.forget(one.id for one in old if IN_USE in one.tags))
+    _delete(restic, [one.id for one in old if IN_USE in one.tags])
 
 
 def drill(settings: Settings) -> None:
@@ -49,7 +49,14 @@ def drill(settings: Settings) -> None:
     print(f"read {part} of the volumes' repository, and {copy.claim} of {copy.snapshot.short_id}")
     same = attrgetter("snapshot.host", "folder", "series", "kind")
     old = to_forget((one for one in found if small or same(one) == same(copy)), datetime.now(UTC))
-    when_unlocked(restic, lambda: restic.forget(one.id for one in old))
+    _delete(restic, [one.id for one in old])
+
+
+def _delete(restic: Restic, ids: list[str]) -> None:
+    """A backup may take the lock between the two steps, and the first can't be repeated."""
+    if ids:
+        when_unlocked(restic, lambda: restic.forget(ids, prune=False))
+        when_unlocked(restic, restic.prune)
 
 
 def of_site(settings: Settings, restic: Restic) -> list[Copy]:
