@@ -25,9 +25,11 @@ UNSAVED = {
     "buckets": "get configmaps --all-namespaces --selector=bucket-provisioner "
     "-o 'jsonpath={range .items[*]}{.metadata.namespace}/{.metadata.name} {end}'",
 }
+# The pods of a drained or fenced node are Pending, and name it only in Rook's selector.
 HOSTS = (
     f"--namespace={CEPH_NAMESPACE} get pods '--selector=app in (rook-ceph-mon,rook-ceph-osd)' "
-    "-o 'jsonpath={.items[*].spec.nodeName}'"
+    "-o 'jsonpath={.items[*].spec.nodeName} "
+    r"{.items[*].spec.nodeSelector.kubernetes\.io/hostname}'"
 )
 COMMANDS = {
     "health": "health",
