@@ -84,6 +84,12 @@ def weaknesses(site: Site) -> Iterator[str]:
     if backup is None:
         return
     yield from _inside(site)
+    for field, repository in _repositories(site):
+        if repository.startswith("azure:"):  # Debian's patch 0002-disable-azure.patch
+            yield (
+                f"{field} is at Azure, which the restic of Debian 13 can't open; choose another "
+                "kind of repository, unless the machines stay on Debian 12"
+            )
     if not backup.volumes:
         return
     first, second = map(derived.sftp_server, (backup.repository, derived.volumes_address(backup)))

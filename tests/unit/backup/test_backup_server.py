@@ -65,3 +65,10 @@ def test_check_warns(host, said):
     network = SITE.network.replace(load_balancer_range="10.1.1.1-10.1.1.9")
     backup = Backup(repository=f"s3:http://{host}:8333/a", volumes=True)
     assert said in " ".join(weaknesses(SITE.replace(network=network, backup=backup)))
+
+
+@pytest.mark.parametrize("field", ["repository", "volumes_repository"])
+def test_check_warns_that_debian_13_has_no_azure(field):
+    places = {"repository": "b2:azure:a", "volumes_repository": "b2:azure:b", field: "azure:a:/"}
+    (said,) = weaknesses(SITE.replace(backup=Backup(volumes=True, **places)))
+    assert said.startswith(f"backup.{field} is at Azure, which the restic of Debian 13")
