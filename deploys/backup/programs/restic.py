@@ -237,8 +237,11 @@ class Restic:
         ) as process:  # fmt: skip
             try:
                 out, err = process.communicate(timeout=seconds)
-            except subprocess.TimeoutExpired:
-                raise TooSlow(f"{what} was not done after {seconds:g} s") from None
+            except subprocess.TimeoutExpired as late:
+                # 0.18 tries again for 15 minutes, and says each time what has failed.
+                said = (late.stderr or b"").decode(errors="replace").strip().rpartition("\n")[2]
+                why = said and f": {said[-2000:]}"
+                raise TooSlow(f"{what} was not done after {seconds:g} s{why}") from None
             finally:
                 _stop(process)
         if process.returncode:

@@ -69,3 +69,11 @@ def test_a_snapshot_that_cannot_be_read_is_not_taken_for_none(tmp_path):
             ask()
     file.unlink()
     assert restic.snapshots() == []
+
+
+def test_the_time_limit_names_the_error_that_restic_retries(tmp_path, monkeypatch):
+    restic = Restic(machine(tmp_path).cluster_repository)
+    retries = "echo 'returned error, retrying after 1s: connection refused' >&2; exec sleep 60"
+    monkeypatch.setattr(restic, "command", lambda *_: ["sh", "-c", retries])
+    with pytest.raises(TooSlow, match=r"after 1 s: .*connection refused$"):
+        restic.run("cat", "config", seconds=1)
