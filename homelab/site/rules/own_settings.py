@@ -140,6 +140,17 @@ def admission_plugins(site: Site) -> Iterator[Fault]:
 
 
 @rule
+def admission_configuration(site: Site) -> Iterator[Fault]:
+    """An admission plugin without defaults has its configuration (plugin/pkg/admission)."""
+    flags, flag = site.kubernetes.api_server_args, "enable-admission-plugins"
+    needy = {"EventRateLimit", "ImagePolicyWebhook"} & {*flags.get(flag, "").split(",")}
+    if needy and not flags.get("admission-control-config-file"):
+        problem = f"has {min(needy)}, with which the API server starts only if it is configured"
+        fix = "add the flag admission-control-config-file, or leave the plugin out"
+        yield Fault(f"kubernetes.api_server_args[{flag!r}]", flags[flag], problem, fix)
+
+
+@rule
 def bind_address(site: Site) -> Iterator[Fault]:
     """``bind-address`` is an address that every control plane has, because all of them get the same
     flag."""

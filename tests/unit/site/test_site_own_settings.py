@@ -83,6 +83,8 @@ def test_ssh_cannot_be_opened_to_the_world() -> None:
 
 GOOD: list[dict[str, Any]] = [
     {API: {"enable-admission-plugins": "PodNodeSelector,NodeRestriction", "v": "2"}},
+    {API: {"enable-admission-plugins": "NodeRestriction,EventRateLimit",
+           "admission-control-config-file": "/etc/kubernetes/pki/admission.yaml"}},
     {API: {"audit-log-maxage": "90"}, "kubernetes.audit_log": False},
     {API: {"encryption-provider-config": "/etc/kubernetes/pki/x"},
      "kubernetes.encrypt_secrets": False},

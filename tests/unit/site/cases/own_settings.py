@@ -75,6 +75,15 @@ CASES: list[Case] = [
     given("admission-plugins", API, "enable-admission-plugins", value="PodNodeSelector"),
     given("admission-plugins", API, "enable-admission-plugins", value="NodeRestriction, Other"),
     given("admission-plugins", API, "disable-admission-plugins", value="NodeRestriction"),
+    *(
+        given(
+            "admission-configuration",
+            API,
+            "enable-admission-plugins",
+            value=f"{one},NodeRestriction",
+        )
+        for one in ("EventRateLimit", "ImagePolicyWebhook")
+    ),
     given("bind-address", MANAGER, "bind-address", value="192.168.10.11"),
     given("bind-address", SCHEDULER, "bind-address", value="odd"),
     given("flag-file", API, "oidc-ca-file", value="/home/ann/ca.crt"),
