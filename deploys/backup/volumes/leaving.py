@@ -56,7 +56,9 @@ def check_volumes(
             to_save.add(name)
             logger.info(f"{name}: backs up its volumes first: {', '.join(claims)}")
         elif claims:
-            logger.warning(f"{name}: stay in {VOLUMES}, with no new backup: {', '.join(claims)}")
+            logger.warning(
+                f"{name}: these volumes stay in {VOLUMES}, with no new backup: {', '.join(claims)}"
+            )
             unsaved += claims if run.phase(machine) != "none" else []  # or it has left already
         elif name not in reachable:
             try:

@@ -122,7 +122,9 @@ def _choose_snapshots(
     lines = []
     for one in without:
         lines.append(f"{one} on {one.machine}: {offers[one.folder]['problem']}")
-        for snapshot in offers[one.folder].get("candidates", ()):
+        candidates = offers[one.folder].get("candidates", ())
+        lines += ["  Run the command below the snapshot that you want."] * bool(candidates)
+        for snapshot in candidates:
             lines += [f"  {_about(snapshot)}:", f"    {_by_id(request, choice, one, snapshot)}"]
     lines.append("Nothing was changed. To restore others, name them: --data claim=A/B,C/D")
     # an unreadable snapshot is no reason to start empty

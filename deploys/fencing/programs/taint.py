@@ -13,7 +13,7 @@ from . import Failure, say
 from .api import CONFLICT, NOT_FOUND, Api, ApiError
 
 KEY = "node.kubernetes.io/out-of-service"
-# Kubernetes looks only at the key. A taint with another value is the owner's, and stays.
+# Kubernetes looks only at the key. Another value is the owner's; only fence() replaces it.
 TAINT = {"key": KEY, "value": "homelab", "effect": "NoExecute"}
 NODES = "/api/v1/nodes"
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"

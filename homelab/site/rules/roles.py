@@ -59,6 +59,7 @@ def even_control_planes(site: Site) -> Iterator[Fault]:
         fix = f"declare {count - 1} or {count + 1}"
         if count == 2:
             fix = "declare three, or one with allow_no_ha=True"
+        fix += "; keep a dead one declared until it has a successor"
         yield Fault("machines", _names(site), problem, fix)
 
 
