@@ -14,6 +14,7 @@ from typing import Any
 from homelab_tools.lab.paths import REPO
 from tests.e2e.support.drifts import Drift
 from tests.e2e.support.drifts.drift import PRINTED, printed_command
+from tests.e2e.support.pyinfra import CLUSTER, deploy
 from tests.e2e.support.rig import INVENTORY, Rig
 
 PATIENCE_S = 600.0
@@ -74,6 +75,10 @@ def undo(rig: Rig, change: Drift, findings: Iterable[dict[str, Any]]) -> None:
     if heal == PRINTED:
         fixes = [f["fix"] for f in findings if f["id"].startswith(change.finding)]
         assert fixes, f"{change.name} has no finding, so it is still in force"
+        if fixes[0] == f"run pyinfra {INVENTORY} {CLUSTER}":
+            done = deploy(rig, f"undo-{change.name}")
+            assert done.returncode == 0, done.output[-3000:]
+            return
         printed = printed_command(fixes[0])
         assert printed, f"no command: {fixes[0]}"
         machine, heal = printed

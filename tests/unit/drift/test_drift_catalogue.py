@@ -92,6 +92,7 @@ def test_each_printed_command_is_run_by_an_end_to_end_test() -> None:
     """Once for each rule, also if several rules have the same fix."""
     run = {d.finding.partition("/")[0] for d in DRIFTS if d.heal == PRINTED}
     assert COMMANDS - run == {name for names in NOT_RUN.values() for name in names}
+    assert {RULES[name].fix for name in run - COMMANDS} <= {"run deploys/cluster.py"}
 
 
 @pytest.mark.parametrize("name", sorted(COMMANDS))
