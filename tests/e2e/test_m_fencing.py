@@ -102,23 +102,6 @@ def test_a_cut_cable_while_the_machine_keeps_writing(rig, writer, plugs, measure
     assert scheduled <= GOAL_S
 
 
-def test_a_control_plane_that_leads_everything_loses_power(rig, writer, plugs, measure):
-    """In a rack of three machines, each node is a control plane."""
-    dead = rig.control_planes[-1]
-    writer.prefer(dead)
-    try:
-        fencing.lead_everything(rig, dead)
-        plugs.arm()
-        began = time.time()
-        rig.lab.kill(dead)
-        title = "a control plane node with the VIP and all leaders loses power"
-        scheduled = measure(title, dead, began)
-        writer.await_return(dead)
-    finally:
-        writer.to_a_worker()
-    assert scheduled <= GOAL_S
-
-
 def test_a_dead_plug(rig, writer, plugs):
     plugs.arm()
     cut = writer.node()
@@ -133,6 +116,26 @@ def test_a_dead_plug(rig, writer, plugs):
         plugs.of[cut].dead = False
     wait_until_healthy(rig)
     writer.assert_whole()
+
+
+def test_a_control_plane_that_leads_everything_loses_power(rig, writer, plugs, measure):
+    """In a rack of three machines, each node is a control plane.
+
+    It checks its certificates after the boot, which pauses fencing. The next test waits for that.
+    """
+    dead = rig.control_planes[-1]
+    writer.prefer(dead)
+    try:
+        fencing.lead_everything(rig, dead)
+        plugs.arm()
+        began = time.time()
+        rig.lab.kill(dead)
+        title = "a control plane node with the VIP and all leaders loses power"
+        scheduled = measure(title, dead, began)
+        writer.await_return(dead)
+    finally:
+        writer.to_a_worker()
+    assert scheduled <= GOAL_S
 
 
 def test_drift_and_a_second_deploy_find_nothing(rig, plugs):

@@ -355,7 +355,7 @@ _ALL = (
     _vm("bond-modes", "every mode, VLANs, bridges", _BOND, "3_modes", "3_tags", "4_declarations"),
     _vm("bond-repeats", "each mistake ten times; how long changes take", _BOND, "4_repeats"),
     _vm("vm-cluster", "a cluster over a bond; drift of a kernel", _BOND, "5_cluster", "6_drift"),
-    _vm("vm-clock", "a cluster whose clock is set 400 days ahead",
+    _vm("vm-clock", "a cluster whose clock is set 400 days ahead; needs KVM",
         _BOND, "5_cluster::one_command_makes_the_cluster", "7_clock"),
     _cluster("vm-faults", "three VMs: the VIP holder dies, freezes, or loses two legs",
              *_faults("nothing", "vip-holder-off", "vip-holder-frozen", "two-legs-cut"),
