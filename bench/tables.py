@@ -56,6 +56,20 @@ def _faults(name: str, *wanted: str) -> str:
     return "\n".join([*lines, "", f"Targets are missed in {missed} of {len(faults)} experiments."])
 
 
+def _fencing() -> str:
+    """The target is for each run, so the maximum stands beside the median."""
+    lines = ["|fault|runs|scheduled|first write|", "|---|---|---|---|"]
+    for one in from_json((FOLDER / "fencing.json").read_text()).faults:
+        cells = []
+        for figure in ("scheduled", "first write"):
+            values = [run[figure] for run in one.runs]
+            text = f"{median(values):.0f}" + f" (at most {max(values):.0f})" * (len(values) > 1)
+            is_missed = figure in one.aims and max(values) > one.aims[figure]
+            cells.append(f"**{text}**" if is_missed else text)
+        lines.append(f"|{one.title}|{len(one.runs)}|{'|'.join(cells)}|")
+    return "\n".join(lines)
+
+
 def _durations() -> str:
     runs = results.Results.read(FOLDER / "bench.json").runs
     titles = {
@@ -92,6 +106,7 @@ def page() -> str:
         "cilium": _faults("faults", *MAIN, "power-cycle"),
         "bridge": _faults("faults-bridge", "vip-holder-off"),
         "gateway": _faults("visitors", "vip-holder-off"),
+        "fencing": _fencing(),
         "durations": _durations(),
         "volumes": _volumes(),
     }
