@@ -10,12 +10,11 @@ from pathlib import Path
 import pytest
 
 from homelab.artefacts import starter
-from homelab_tools.lab import debian, root
 from homelab_tools.lab.paths import cache_root
 from homelab_tools.lab.recipes import golang, manifests
 from homelab_tools.lab.recipes.parts import CERT_MANAGER, Part, image_version
 from homelab_tools.lab.shell import run
-from tests.acme.world import World, install
+from tests.acme.world import World, install, unpack_servers
 from tests.built.programs import real_program
 from tests.built.test_starter_domain import edit
 from tests.unit.operations.sandbox import Sandbox
@@ -55,9 +54,7 @@ def servers(pristine, tmp_path_factory):
     """All but cert-manager's program, which takes long to build."""
     folder = tmp_path_factory.mktemp("acme")
     programs = {name: real_program(name) for name in PROGRAMS}
-    tar = root.bare(debian.Apt("trixie"), "acme-base", ("knot", "knot-dnsutils", "pebble"))
-    (internet := folder / "internet").mkdir()
-    subprocess.run(["tar", "-C", internet, "-xf", tar], check=True)
+    internet = unpack_servers(folder / "internet")
     with Sandbox(folder) as sandbox:
         yield World(sandbox, shutil.copytree(pristine, folder / "rack"), programs, internet)
     shutil.rmtree(internet)

@@ -8,6 +8,8 @@ import secrets
 from pathlib import Path
 from typing import Any
 
+from homelab_tools.lab import debian, root
+from homelab_tools.lab.shell import run
 from tests.built.test_starter import build
 from tests.built.test_starter_rules import ADDRESS, PKI, START
 from tests.unit.operations.sandbox import Machine, Sandbox, wait_until
@@ -57,6 +59,14 @@ ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 
 def new_key() -> str:
     return base64.b64encode(secrets.token_bytes(32)).decode()
+
+
+def unpack_servers(folder: Path) -> Path:
+    """A Debian root with Knot and Pebble."""
+    tar = root.bare(debian.Apt("trixie"), "acme-base", ("knot", "knot-dnsutils", "pebble"))
+    folder.mkdir()
+    run(["tar", "-C", folder, "-xf", tar])
+    return folder
 
 
 def install(machine: Machine, name: str, file: Path) -> None:

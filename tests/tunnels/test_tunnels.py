@@ -1,8 +1,7 @@
 """The starter's cloudflared/, external-dns/ and tailscale/ on a real API server, with Envoy
-Gateway's controller. Envoy and the three programs do not run."""
+Gateway's controller, external-dns and Knot. Envoy, cloudflared and Tailscale do not run."""
 
 import json
-import os
 import re
 import shutil
 from pathlib import Path
@@ -18,12 +17,18 @@ from tests.built.test_graphs_and_load import APPLY, get
 from tests.built.test_starter import build
 from tests.built.test_starter_domain import edit
 from tests.built.test_starter_rules import PORTS, control_plane, made
+from tests.e2e.support import given
+from tests.tunnels.dns import FOREIGN, Zone
 from tests.unit.docs_pages import REPO, fences
 from tests.unit.operations.sandbox import Sandbox, wait_until
 
 PAGE = REPO / "docs/applications/tunnels.md"
 GATEWAYS = "envoy-gateway-system"
 PATIENCE_S = 400
+PROGRAM = "bin/external-dns"
+NEEDS = given.Needs(
+    folders=("tailscale",), files=((PROGRAM, "the program in the image of platform/external-dns"),)
+)
 CONTROLLER = f"""set -e
 envoy-gateway certgen --disable-topology-injector
 mkdir -p /certs
@@ -37,15 +42,7 @@ envoy-gateway server >/run/gateway.log 2>&1 &
 
 @pytest.fixture(scope="module")
 def top(tmp_path_factory):
-    top = shutil.copytree(starter.FOLDER, tmp_path_factory.mktemp("git") / "rack")
-    settings = top / "tailscale/kustomization.yaml"
-    (url,) = starter.URL.findall(settings.read_text())
-    file = Path(os.environ.get("HOMELAB_TAILSCALE", "HOMELAB_TAILSCALE"))
-    if not file.is_file():
-        pytest.exit(f"download {url}, and name the file in HOMELAB_TAILSCALE")
-    shutil.copy(file, top / "tailscale/operator.yaml")
-    edit(settings, url, "operator.yaml")
-    return top
+    return NEEDS.copy_starter(tmp_path_factory.mktemp("git") / "rack")
 
 
 def sync(plane, folder, leave_out=()):
@@ -128,15 +125,21 @@ def test_only_the_marked_route_is_behind_the_tunnel(plane):
         wait_until(lambda kind=kind: ("tunnel", "tunnel") in accepted(kind), kind, PATIENCE_S)
 
 
-@pytest.mark.parametrize(("provider", "gateway"), [("rfc2136", "home"), ("cloudflare", "tunnel")])
-def test_external_dns_may_read_only_routes_and_selects_the_marked_one(
-    plane, top, tmp_path, provider, gateway
-):
+def external_dns(plane, top, tmp_path, provider):
+    """Its container, after the owner has chosen the provider."""
     folder = shutil.copytree(top / "external-dns", tmp_path / "external-dns")
     edit(folder / "kustomization.yaml", "  - {path: cloudflare", "  #- {path: cloudflare")
     edit(folder / "kustomization.yaml", f"#- {{path: {provider}", f"- {{path: {provider}")
     sync(plane, folder)
     (container,) = pod(plane, "external-dns")["containers"]
+    return container
+
+
+@pytest.mark.parametrize(("provider", "gateway"), [("rfc2136", "home"), ("cloudflare", "tunnel")])
+def test_external_dns_may_read_only_routes_and_selects_the_marked_one(
+    plane, top, tmp_path, provider, gateway
+):
+    container = external_dns(plane, top, tmp_path, provider)
     flags = dict(one.partition("=")[::2] for one in container["args"])
     assert flags["--provider"] == provider
     assert flags["--gateway-name"] == gateway
@@ -153,6 +156,41 @@ def test_external_dns_may_read_only_routes_and_selects_the_marked_one(
     assert marked.split() == ["httproute.gateway.networking.k8s.io/public"]
     for kind in ("services", "secrets"):
         assert "Forbidden" in plane.sh(f"{kubectl} {kind} -A").err
+
+
+@pytest.mark.usefixtures("tunnel")
+def test_external_dns_publishes_a_marked_route_and_removes_only_its_own(plane, top, tmp_path):
+    def assign(address):  # as Cilium does
+        status = json.dumps({"status": {"loadBalancer": {"ingress": [{"ip": address}]}}})
+        of_home = "-l gateway.envoyproxy.io/owning-gateway-name=home"
+        service = f"$(kubectl -n {GATEWAYS} get services {of_home} -o name)"
+        plane.does(f"kubectl -n {GATEWAYS} patch {service} --subresource=status -p '{status}'")
+
+    def route(name, *names, **labels):
+        parents = [{"name": "home", "namespace": GATEWAYS}]
+        metadata = {"name": name, "namespace": "example", "labels": labels}
+        return made("HTTPRoute", "gateway.networking.k8s.io/v1", metadata,
+                    parentRefs=parents, hostnames=names)  # fmt: skip
+
+    domain = '[{"op": "add", "path": "/spec/listeners/1/hostname", "value": "*.example.org"}]'
+    plane.does(f"""set -e; cd /tmp
+        kubectl -n {GATEWAYS} patch gateway home --type=json -p '{domain}'
+        openssl req -x509 -newkey rsa:2048 -noenc -subj /CN=home -config /dev/null -keyout k -out c
+        kubectl -n {GATEWAYS} create secret tls home --cert=c --key=k""")
+    assign("192.168.0.200")
+    names = ("wiki.example.org", "*.wiki.example.org")
+    plane.does(APPLY, route("marked", *names, *FOREIGN, **{"homelab/external-dns": "true"}))
+    plane.does(APPLY, route("unmarked", "private.example.org"))
+    zone = Zone(plane, tmp_path / "knot")
+    before = zone.records()
+    zone.start(NEEDS.require().folder / PROGRAM, external_dns(plane, top, tmp_path, "rfc2136"))
+
+    zone.wait_for(FOREIGN | dict.fromkeys(names, "192.168.0.200"))
+    assign("192.168.0.201")
+    zone.wait_for(FOREIGN | dict.fromkeys(names, "192.168.0.201"))
+    plane.does("kubectl -n example label httproute marked homelab/external-dns-")
+    zone.wait_for(FOREIGN)
+    assert zone.records() == before
 
 
 def test_each_program_reads_the_secret_that_the_manual_names(plane):
