@@ -7,6 +7,7 @@ from hypothesis import settings
 
 from homelab.hints import IN_USE_VARIABLE
 
+pytest.register_assert_rewrite("tests.e2e.support")
 # On a busy machine an example takes longer than the default limit of 200 ms.
 settings.register_profile("homelab", deadline=None)
 settings.load_profile("homelab")

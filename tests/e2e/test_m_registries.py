@@ -14,8 +14,7 @@ from homelab.paths import CERTS, CRIO_LOGINS
 from homelab.site import Runtime, derived
 from homelab_tools.lab.debian import Apt
 from homelab_tools.lab.shell import run
-from tests.e2e.support.drift import SETTLED_S, drift, until_clean
-from tests.e2e.support.pyinfra import changes, deploy, without_gates
+from tests.e2e.support.drift import converge, drift
 from tests.e2e.support.rig import OUTSIDE, in_network
 from tests.e2e.support.sites import changed
 from tests.e2e.support.waiting import Condition, wait_for
@@ -45,17 +44,6 @@ def declaring(rig, name, **settings):
     text = file.read_text().replace("mappingproxy(", "dict(")
     file.write_text(f"from homelab.site import Mirror, Runtime\n{text}")
     return str(file)
-
-
-def converge(rig, name, **inventory):
-    """The first run's output. The second run changes nothing, and drift is clean."""
-    first = deploy(rig, name, "--json", **inventory)
-    assert first.returncode == 0, first.stderr[-3000:]
-    second = deploy(rig, f"{name}-again", "--json", **inventory)
-    assert second.returncode == 0, second.stderr[-3000:]
-    assert without_gates(changes(second).made) == set()
-    assert until_clean(rig, SETTLED_S, **inventory).ids == set()
-    return first.stdout + first.stderr
 
 
 @contextmanager

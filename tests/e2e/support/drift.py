@@ -14,7 +14,7 @@ from typing import Any
 from homelab_tools.lab.paths import REPO
 from tests.e2e.support.drifts import Drift
 from tests.e2e.support.drifts.drift import PRINTED, printed_command
-from tests.e2e.support.pyinfra import CLUSTER, deploy
+from tests.e2e.support.pyinfra import CLUSTER, changes, deploy, without_gates
 from tests.e2e.support.rig import INVENTORY, Rig
 
 PATIENCE_S = 600.0
@@ -67,6 +67,17 @@ def until_clean(rig: Rig, patience: float, *options: str, inventory: str = INVEN
         if not seen.findings or time.monotonic() > deadline:
             return seen
         time.sleep(1.0)
+
+
+def converge(rig, name, **inventory):
+    """Deploys, and returns the output. A second deploy changes nothing, and drift is clean."""
+    first = deploy(rig, name, "--json", **inventory)
+    assert first.returncode == 0, first.stderr[-3000:]
+    second = deploy(rig, f"{name}-again", "--json", **inventory)
+    assert second.returncode == 0, second.stderr[-3000:]
+    assert without_gates(changes(second).made) == set()
+    assert until_clean(rig, SETTLED_S, **inventory).findings == ()
+    return first.stdout + first.stderr
 
 
 def undo(rig: Rig, change: Drift, findings: Iterable[dict[str, Any]]) -> None:
