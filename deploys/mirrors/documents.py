@@ -117,6 +117,8 @@ def _hosts(site: Site, registry: str, found: Mapping[str, str]) -> Document:
         if registry not in mirror.registries:
             continue
         root = "/".join(mirror.url.split("/")[:3])
+        if root == "https://docker.io":  # a web site, whose HTML fails the pull (containerd #7400)
+            root = "https://registry-1.docker.io"
         lines += [f'[host."{root}/v2{runtimes.prefix(mirror)}"]', "  override_path = true"]
         lines += ['  capabilities = ["pull", "resolve"]', f'  dial_timeout = "{DIAL}"']
         if mirror.ca:
