@@ -36,7 +36,8 @@ def cluster_findings(view: View) -> Iterator[Finding]:
     for budget in (read.budgets or ()) if read else ():
         if owned.in_git(budget.namespace, f"PodDisruptionBudget/{budget.name}", budget.owner):
             continue
-        if _guards_primary(view, budget) and budget.namespace not in owned.shared:
+        gives_way = _guards_primary(view, budget) or _guards_replicas(view, budget)
+        if gives_way and budget.namespace not in owned.shared:
             continue
         if budget.expected and not budget.allowed and budget.healthy >= budget.expected:
             yield Finding("node.drain-blocked", CLUSTER, f"{budget.namespace}/{budget.name}",
@@ -53,3 +54,13 @@ def _guards_primary(view: View, budget: Budget) -> bool:
         return False
     owners = [pod.owner for pod in pods_of(view) if pod.namespace == budget.namespace]
     return owners.count(budget.owner) != 1
+
+
+def _guards_replicas(view: View, budget: Budget) -> bool:
+    """Longhorn deletes a node's budget during a drain, once no volume depends on that node. The
+    budget has no owner, and the finding's fix would switch this protection off.
+
+    syncInstanceManagerPDB in longhorn-manager's controller/instance_manager_controller.go
+    """
+    owner = f"InstanceManager/{budget.name}"
+    return any(pod.owner == owner and pod.namespace == budget.namespace for pod in pods_of(view))

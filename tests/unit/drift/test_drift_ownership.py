@@ -83,3 +83,19 @@ def test_no_variable_of_a_workload_leaves_the_machine(kind):
     spec = {"template": {"spec": {"containers": [{"env": [{"name": "A", "value": "secret"}]}]}}}
     kept = str(keep_needed({"kind": f"{kind}List", "items": [item("a", "Own/er", spec=spec)]}))
     assert ("Own" in kept, "secret" in kept) == (True, False)
+
+
+@pytest.mark.parametrize("shared", [False, True])
+def test_longhorn_keeps_the_budgets_of_its_instance_managers(shared):
+    running = [item("im-1", "InstanceManager/im-1", spec={"containers": []})]
+    budgets = [named(name, "x", status=BLOCKS) for name in ("im-1", "other")]
+    tenants = [rbac.Binding("x", "b", "ClusterRole/edit", ("User:a",))] * shared
+    facts = {
+        "rbac": replace(LAB, bindings=(*LAB.bindings, *tenants)),
+        "pods": pods.parse(output(pods.PATHS, pods=running)),
+        "interference": interference.parse(
+            output(interference.PATHS, budgets=budgets, kube_system=named("kube-system"))
+        ),
+    }
+    blocked = {f.subject for f in compare(view({"cp1": facts})) if f.rule == "node.drain-blocked"}
+    assert blocked == ({"x/other", "x/im-1"} if shared else {"x/other"})
