@@ -48,9 +48,10 @@ def platform_ssh(site: Site) -> Iterator[Fault]:
         return
     if tool(site) == FLUX and "@" in url:  # a mistyped SSH URL: platform_flux reports it
         return
+    example = "ssh://git@git.example.org/" if tool(site) == FLUX else "git@git.example.org:"
     for field in ("deploy_key", "host_keys"):
         if value := getattr(site.platform, field):
-            fix = 'remove it, or write the repository like "git@git.example.org:me/rack.git"'
+            fix = f'remove it, or write the repository like "{example}me/rack.git"'
             yield Fault(f"platform.{field}", value, "is used with an SSH URL only", fix)
 
 
@@ -86,6 +87,9 @@ def platform_path(site: Site) -> Iterator[Fault]:
     elif path != "." and not re.fullmatch(r"\./|(\./)?(\.?\w[\w.-]*(/|$))+", path, re.ASCII):
         fix = 'write it like "clusters/home"'
         yield Fault("platform.path", path, "is no folder inside of the repository", fix)
+    elif path.endswith((".yaml", ".yml")):
+        fix = f'write its folder, "{path.rpartition("/")[0] or "."}"'
+        yield Fault("platform.path", path, "names a file", fix)
 
 
 @rule

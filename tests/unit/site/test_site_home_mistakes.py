@@ -81,6 +81,12 @@ def flux(**values):
         (flux(repository="git@github.com/me/home.git"), f'write "{URL}"'),
         (flux(repository="git@github.com:me/home.git"), f'write "{URL}"'),
         (flux(host_keys=("# github.com:22 SSH-2.0", KEY)), "comment of ssh-keyscan; remove it"),
+        (
+            flux(repository="https://github.com/me/home.git", host_keys=()),
+            'like "ssh://git@git.example.org/me/rack.git"',
+        ),
+        (flux(path="clusters/home/kustomization.yaml"), 'write its folder, "clusters/home"'),
+        (flux(path="apps.yml"), 'write its folder, "."'),
         (flux(branch="prod"), "write it as revision"),
         ({"platform": Platform(url="https://a.example.org/b.git")}, "write it as repository"),
         (
