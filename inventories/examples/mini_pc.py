@@ -27,7 +27,7 @@ _site = Site(
     # The NAS's account: docs/recover/backup.md. NFS volumes need a backup of their own.
     backup=Backup(
         repository="sftp:backup@192.168.10.4:/srv/homelab",
-        ssh_key="~/.ssh/backup",
+        ssh_key="~/.ssh/backup",  # create it first: ssh-keygen -t ed25519 -N "" -f ~/.ssh/backup
         volumes=True,
     ),
     # The tunnel needs no `ingress`. Uncomment cloudflared and external-dns in this repository's
