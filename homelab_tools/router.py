@@ -109,7 +109,8 @@ def _bgp_section(site: Site) -> list[str]:
     if site.network.bgp is None:
         return []
     again = "For FRR. Apply it again when you add or remove a node, or change the range."
-    return ["## BGP", "", again, "", "```", *frr_conf(site).splitlines(), "```", ""]
+    port = "Allow TCP port 179 from the nodes in the router's firewall."
+    return ["## BGP", "", again, port, "", "```", *frr_conf(site).splitlines(), "```", ""]
 
 
 def settings(site: Site) -> dict[str, object]:

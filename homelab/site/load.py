@@ -47,7 +47,7 @@ SYNTAX = {
     "non-printable": "replace the invisible character by a space",
     "unicodeescape": "write / for each \\ in the path",
     "leading zeros": "write the number without zeros before it",
-    "argument repeated": "remove one of them",
+    "argument repeated": "merge them, or remove one of them",
     "contain assignment": "write _ for each - in the key",
     "assign to literal": 'write "key": "value" in a dict',
     "unmatched": "remove it, or add the bracket that opens it",
@@ -262,7 +262,7 @@ def _line_without_comma(error: SyntaxError) -> int | None:
 
 def _how_to_fix_name(name: str, is_import: bool) -> str:
     """The fix for a name that Python does not know: a constant, a class, or text without quotes."""
-    classes = [n for n, v in vars(model).items() if isinstance(v, type) and issubclass(v, Declared)]
+    classes = [one.__name__ for one in Declared.__subclasses__()]
     known = {item.lower(): item for item in (*classes, "hosts")}
     if name.lower() in CONSTANTS:
         return f"write {CONSTANTS[name.lower()]}"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import difflib
+import re
 from pathlib import Path
 
 import click
@@ -44,5 +45,8 @@ def _find(page: str) -> Path:
     name = manual.name_of(page)
     if file := pages().get(name):
         return file
-    like = "".join(f" Is it {one}?" for one in difflib.get_close_matches(name, pages(), 1))
+    heading = re.compile(rf"(?im)^#+ .*\b{re.escape(name)}\b")
+    about = [one for one, file in pages().items() if heading.search(file.read_text("utf-8"))]
+    meant = dict.fromkeys([*difflib.get_close_matches(name, pages(), 1), *about[:3]])
+    like = f" Is it {' or '.join(meant)}?" if meant else ""
     raise click.ClickException(f"there is no page {page!r}.{like} All pages: {hints.hint('docs')}")

@@ -89,3 +89,10 @@ def test_the_pages_are_listed_by_groups():
 def test_each_page_is_in_a_group():
     files = {file for file in manual.FOLDER.rglob("*.md") if file.parent.name != "results"}
     assert files - set(manual.pages().values()) == set()
+
+
+@pytest.mark.parametrize(("word", "page"), [("NAS", "hosts"), ("bgp", "router")])
+def test_a_word_of_a_heading_leads_to_its_page(word, page):
+    said = CliRunner().invoke(homelab, ["docs", word])
+    assert said.exit_code == 1
+    assert page in said.output.partition("Is it")[2]

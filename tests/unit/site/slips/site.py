@@ -55,6 +55,8 @@ KEYS: list[Slip] = [
     ('vip="192.168.10.10"', 'VIP="192.168.10.10"', 'did you mean "vip"?'),
     ("    api=Api(", "    bond=0,\n    api=Api(", "bond: Site has no such key"),
     ("    Nic,\n", "", "import Nic from homelab.site"),
+    ("_site = Site(", "_motd = HostFile()\n_site = Site(", "import HostFile from homelab.site"),
+    ("    api=Api(", "    host=None,\n    host=None,\n    api=Api(", "merge them"),
     ("_site = Site(", "_site = Siet(", 'did you mean "Site"?'),
     ("    Nic,\n", "    Nik,\n", 'did you mean "Nic"?'),
     ("hubble=True", "hubble=true", "write True"),
