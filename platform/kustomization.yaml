@@ -19,7 +19,7 @@ resources:
   #- kubevirt/application.yaml  # virtual machines
   #- cloudflared/application.yaml  # Cloudflare Tunnel; not run
   #- tailscale/application.yaml  # not run
-  #- external-dns/application.yaml  # not run
+  #- external-dns/application.yaml  # not run with Cloudflare
   #- grafana/application.yaml  # AGPL; not run
   #- pyroscope/application.yaml  # AGPL; not run
   #- k6/application.yaml  # AGPL; not run

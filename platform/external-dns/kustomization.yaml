@@ -1,5 +1,5 @@
 # external-dns writes a DNS record for each HTTPRoute with the label homelab/external-dns: "true".
-# The steps are in the toolkit's docs/applications/tunnels.md. The program has not run.
+# The steps are in the toolkit's docs/applications/tunnels.md. Not run with Cloudflare.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: external-dns
