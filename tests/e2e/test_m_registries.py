@@ -25,11 +25,12 @@ pytestmark = [pytest.mark.long, pytest.mark.usefixtures("healthy")]
 KUBECTL = "kubectl --kubeconfig=/etc/kubernetes/admin.conf"
 CRUN, TRUSTED = "/opt/crun", "/etc/ssl/certs/e2e-origin.pem"
 # Like NVIDIA's runtime, it edits the bundle and calls another one: Debian 12's crun accepts only
-# version 1.0 of the specification, and with cgroup v1 it fails on CRI-O's limits for huge pages.
+# version 1.0 of the specification, and fails on CRI-O's limits for huge pages and for processes.
 WRAPPER = f"""#!/bin/sh
 for word; do
   [ "$last" != --bundle ] ||
-    sed -i -E 's/("ociVersion": *")[^"]*/\\11.0.2/; s/hugepageLimits/unused/' "$word/config.json"
+    sed -i -E 's/("ociVersion": *")[^"]*/\\11.0.2/
+      s/"(hugepageLimits|pids)":/"unused-\\1":/g' "$word/config.json"
   last=$word
 done
 echo "$*" >>{CRUN}/calls
