@@ -87,7 +87,7 @@ def platform_path(site: Site) -> Iterator[Fault]:
     elif path != "." and not re.fullmatch(r"\./|(\./)?(\.?\w[\w.-]*(/|$))+", path, re.ASCII):
         fix = 'write it like "clusters/home"'
         yield Fault("platform.path", path, "is no folder inside of the repository", fix)
-    elif path.endswith((".yaml", ".yml")):
+    elif tool(site) == FLUX and path.endswith((".yaml", ".yml")):  # releases accept it for Argo CD
         fix = f'write its folder, "{path.rpartition("/")[0] or "."}"'
         yield Fault("platform.path", path, "names a file", fix)
 
