@@ -131,7 +131,7 @@ def e2e(session: nox.Session) -> None:
     """Test a cluster in the lab; other suites: -- NAME|--all|--list|--stale
     (docs/project/testing.md)."""
     install(session, "test", "e2e", "lab")
-    run = run_python if {"--list", "--stale", "--help"} & {*session.posargs} else run_as_root
+    run = run_python if {"--list", "--stale", "--help", "-h"} & {*session.posargs} else run_as_root
     run(session, "-m", "tests.suites", *session.posargs)
 
 

@@ -42,6 +42,8 @@ SAME_SUITE = re.compile(r"((--(keep|repeats)[= ]\w+|-[svx]+)( |$))*")
 def main(words: Sequence[str]) -> int:
     if [*words[:1]] == ["--release"]:
         return release(words[1:])
+    if {*words[:1]} & {"--list", "--stale"}:  # the names may follow
+        words = [*words[1:], words[0]]
     names = list(takewhile(re.compile(r"\w[\w-]*").fullmatch, words))
     options = list(words[len(names) :])
     names = [*dict.fromkeys(new for name in names for new in MERGED.get(name, (name,)))]
@@ -80,9 +82,12 @@ def release(words: Sequence[str]) -> int:
 
     Without a PART, it runs each part that has not passed on the present source.
     """
-    names = [word for word in words if not word.startswith("-")]
-    options = [word for word in words if word not in names]
-    if {*names} - {*PARTS} or options not in ([], ["--list"], ["--stale"]):
+    names = [word.removeprefix("release-") for word in words if not word.startswith("-")]
+    options = [word for word in words if word.startswith("-")]
+    if unknown := [name for name in names if name not in PARTS]:
+        print(f"no part {unknown[0]!r}. The parts: {' '.join(PARTS)}", file=sys.stderr)
+        return 2
+    if options not in ([], ["--list"], ["--stale"]):
         print(f"{inspect.getdoc(release)}\nThe parts: {' '.join(PARTS)}", file=sys.stderr)
         return 0 if options in (["--help"], ["-h"]) else 2
     parts = [PARTS[name] for name in names or PARTS]

@@ -107,6 +107,16 @@ def test_a_release_goes_on_where_it_stopped_until_more_than_docs_change(clone, m
     assert command.main(["--release", "--stale"]) == 1
 
 
+@pytest.mark.parametrize(
+    ("words", "listed"),
+    [("--release release-faults --list", "release-faults"), ("--list backup", "backup")],
+)
+def test_a_listed_name_can_be_typed_before_or_after_the_option(words, listed, capsys):
+    assert command.main(words.split()) == 0
+    name, _result = capsys.readouterr().out.splitlines()
+    assert name.split()[0] == listed
+
+
 def test_the_parts_of_a_release_have_the_default_settings():
     def differs(part):
         return "--cni=cilium" not in part.options or "HOMELAB_CONTROL_PLANES" in part.environment
