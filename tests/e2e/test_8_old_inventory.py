@@ -15,6 +15,7 @@ from tests.e2e.support.health import wait_until_healthy
 from tests.e2e.support.measuring import judge_writers, probes
 from tests.e2e.support.pyinfra import CLUSTER, RESET, Running, changes, deploy
 from tests.e2e.support.rig import INVENTORY
+from tests.e2e.support.sites import machines
 
 pytestmark = [pytest.mark.usefixtures("healthy"), pytest.mark.long]
 
@@ -49,16 +50,6 @@ def writers(rig, backup):
             return judge_writers(rig, run, running.all_attempts())
 
         yield verdicts
-
-
-def machines(rig, **edits):
-    """The lab's machines with other fields, or without those whose edit is None."""
-    kept = (
-        f"_lab.machines[{number}].replace(**{edits.get(machine.name, {})!r})"
-        for number, machine in enumerate(rig.site.machines)
-        if edits.get(machine.name, {}) is not None
-    )
-    return f"machines=({', '.join(kept)})"
 
 
 def edits(rig):

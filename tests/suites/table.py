@@ -218,6 +218,8 @@ _ALL = (
              options=(*LONG, BRIDGE)),
     _cluster("certificates", "renewal, also when all have expired", "8_certificates"),
     _cluster("members", "machines leave and join", "8_members"),
+    _cluster("roles", "a control plane and a worker swap their roles, and one gets a new name",
+             "8_roles", options=(*LONG, BRIDGE)),
     _cluster("old-inventory", "edited inventories are refused, and lose no write; a deleted node",
              "8_old_inventory", options=(*LONG, CILIUM, "--wheel")),
     _cluster("patch", "Debian's updates, reboots, switching off", "6_then_drift", "8_patch"),

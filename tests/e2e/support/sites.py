@@ -33,3 +33,13 @@ def changed(rig: Rig, name: str, change: str) -> Path:
     path = rig.folder / f"{name}.py"
     path.write_text(TEMPLATE.format(lab=str(REPO / INVENTORY), change=change))
     return path
+
+
+def machines(rig, **edits):
+    """The lab's machines with other fields, or without those whose edit is None."""
+    kept = (
+        f"_lab.machines[{number}].replace(**{edits.get(machine.name, {})!r})"
+        for number, machine in enumerate(rig.site.machines)
+        if edits.get(machine.name, {}) is not None
+    )
+    return f"machines=({', '.join(kept)})"
