@@ -19,17 +19,21 @@ ask() { # NAME PROBE LOOK NUDGE
 "
 	}
 }
-end=$(($(date +%s) + seconds))
+began=$(date +%s)
 # Probes take CPU time from what the gate waits for. So a round ends at the first one that fails, and
 # only that is repeated, unless a nudge must run. Only a round of all passes or fails the gate.
 awaited='' has_nudge=''
 while :; do
 	unmet='' details='' is_last=''
-	[ "$(date +%s)" -lt "$end" ] || is_last=yes
+	waited=$(($(date +%s) - began))
+	[ "$waited" -lt "$seconds" ] || is_last=yes
+	# On a slow machine, constant probes starve an API server until its startup probe kills it. So
+	# the pause grows by a second for every 30 s of waiting. The clock may also be set back.
+	pause=$((waited < 0 ? 0 : waited < 300 ? waited / 30 : 10))
 	# Nudges come first: they take effect while the probes before theirs run.
 	for is_nudging in yes ''; do conditions; done
 	if [ -n "$awaited" ]; then
-		if [ -n "$unmet" ] && [ -z "$is_last" ]; then sleep 0.2; else awaited=''; fi
+		if [ -n "$unmet" ] && [ -z "$is_last" ]; then sleep "$pause.2"; else awaited=''; fi
 		continue
 	fi
 	[ -n "$details" ] || exit 0
@@ -38,5 +42,5 @@ while :; do
 		exit 1
 	fi
 	[ -n "$has_nudge" ] || awaited=$unmet
-	sleep 0.3
+	sleep "$pause.3"
 done

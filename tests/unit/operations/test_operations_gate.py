@@ -46,6 +46,15 @@ def test_a_waiting_gate_repeats_one_probe_and_passes_only_with_all(machine: Mach
     assert machine.read("/run/asked") == "".join(("ab", "b", "b", "a", "a", "ab"))
 
 
+@pytest.mark.parametrize("nudge", [":", "true"])
+def test_the_pauses_grow_with_the_wait(machine, nudge):
+    machine.write("/run/clock", "1000\n1000\n900\n1029\n1090\n1900\n3000\n3000\n")
+    machine.program("date", "#!/bin/sh\nhead -n 1 /run/clock; sed -i 1d /run/clock")
+    machine.program("sleep", '#!/bin/sh\necho "${1%.*}" >> /run/pauses')
+    assert machine.sh(wait_script("first", [Condition("no", "false", "", nudge)], 1800)).code == 1
+    assert machine.read("/run/pauses").split() == ["0", "0", "0", "3", "10"]
+
+
 def test_a_later_nudge_is_repeated_for_an_earlier_condition(machine: Machine) -> None:
     nudge = "[ ! -e /run/once ] || touch /run/file; touch /run/once"
     machine.does(wait_script("first", [THERE, Condition("later", "true", "true", nudge)], 20))
