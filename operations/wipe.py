@@ -6,6 +6,7 @@ from collections.abc import Generator
 
 from pyinfra.api import StringCommand, operation
 
+from facts.layer import APPLIED
 from facts.preflight.survey import CLAIM, IDENTITY, RESTORING, TOKENS
 from homelab import shell
 from homelab.documents.kept import WAY_BACK
@@ -27,12 +28,16 @@ REMAINS = (
     f"/etc/kubernetes/tmp /var/log/kubernetes/audit /var/lib/etcd/unsaved-* {IDENTITY}"
 )
 
+# The layers that depend on the machine's roles. It may join again with other roles.
+ROLE_LAYERS = ("haproxy", "keepalived", "serving", "renewal", "backup", "notify", "updates")
+
 
 def reset_script() -> str:
     """Shell that stops the cluster's services and deletes all of the cluster's files."""
     stop = "systemctl disable --now {} 2>/dev/null || :"
     services = ("keepalived", "haproxy", "homelab-serving-csrs.timer", "kubelet")
-    return step_script(BEGIN, *(stop.format(name) for name in services), WIPE, REMAINS)
+    layers = shell.script("operations/wipe_layers.sh", applied=APPLIED, layers=ROLE_LAYERS)
+    return step_script(BEGIN, *(stop.format(name) for name in services), WIPE, layers, REMAINS)
 
 
 @operation()

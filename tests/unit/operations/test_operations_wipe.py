@@ -1,12 +1,20 @@
 """What a wipe must stop first, and what it must leave alone. It runs in a sandbox with processes of
 its own; test_operations_kubeadm.py has the list of the deleted files."""
 
+from dataclasses import replace
+
 import pytest
 
+from deploys.subjects import SUBJECTS
+from facts.layer import APPLIED
 from facts.preflight.survey import CLAIM, RESTORING, TOKENS
 from homelab.documents.kept import WAY_BACK
+from homelab.site import Backup
+from operations.layer import apply_script, pack_documents
 from operations.step import FILE, step_script
 from operations.wipe import WIPE, reset_machine, reset_script
+from tests.unit.deploys.test_deploys_layers import run_of
+from tests.unit.documents.document_sites import lab
 
 ETCD, VOLUME = "/var/lib/etcd/member/snap/db", "/var/lib/kubelet/pods/uid/v"
 # It records whether etcd's data was still there.
@@ -52,6 +60,27 @@ def test_a_reset_stops_the_services_for_good_before_it_deletes(member):
     calls = member.read("/calls").splitlines()
     for name in ("keepalived", "haproxy", "homelab-serving-csrs.timer", "kubelet"):
         assert f"systemctl disable --now {name}" in calls
+
+
+def test_a_reset_leaves_no_file_of_a_control_plane_for_a_later_worker(member):
+    backup = Backup(repository="sftp:backup@nas:/cluster", volumes=True)
+    site = lab().replace(updates="Sat 02:00-05:00", notify="/notify", backup=backup)
+    plane, worker = (SUBJECTS.machine_layers(run_of(site), site.machines[n]) for n in (0, -1))
+    managed = {p for one in worker for p in (*one.absent, *(d.path for d in one.documents))}
+    own = {document.path for layer in plane for document in layer.documents} - managed
+    for layer in plane:
+        if files := tuple(document for document in layer.documents if document.path in own):
+            bare = replace(layer, documents=files, check="", activate="", absent=())
+            member.does(apply_script(bare), stdin=pack_documents(files))
+    edited = "/etc/haproxy/haproxy.cfg"
+    enabled = "/etc/systemd/system/timers.target.wants/homelab-backup.timer"
+    for path in (edited, enabled):
+        member.write(path)
+    member.program("systemctl", '#!/bin/sh\necho "$*" >>/calls')
+
+    member.does(reset_script())
+    assert member.sh(f"ls {' '.join(own)} {enabled} {APPLIED}/haproxy").out.split() == [edited]
+    assert "stop homelab-renewal.timer homelab-renewal.service" in member.read("/calls")
 
 
 def test_nothing_can_start_a_pod_again_when_a_wipe_deletes(member):
