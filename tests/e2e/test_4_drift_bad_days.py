@@ -24,7 +24,10 @@ pytestmark = pytest.mark.long
 
 SETTLED_S = 120.0
 # Data that a running cluster writes by itself: leases, events and the nodes' heartbeats.
-ITSELF = ("/registry/leases/", "/registry/events/", "/registry/minions/", "/registry/masterleases/")
+ITSELF = tuple(
+    f"/registry/{kind}/"
+    for kind in ("leases", "masterleases", "peerserverleases", "events", "minions")
+)
 # Without the suite's own files: on overlayfs, even reading such a folder changes it.
 TIMES = """find /etc /usr/local /var/lib/homelab /root -xdev ! -path '/root/drift-kept/*' \
     -printf '%p %T@ %C@\\n' | sort"""
@@ -189,7 +192,8 @@ PAIRS, SEED = 20, random.randrange(10**6)
 def test_two_drifts_at_once_are_both_found(rig: Rig, number: int) -> None:
     """The two drifts are on different machines, so that their scripts do not restore each
     other's files."""
-    chance, quick = random.Random(SEED + number), [d for d in DRIFTS if not d.patience]
+    chance = random.Random(SEED + number)
+    quick = [d for d in DRIFTS if not d.patience and d.cni in ("", rig.site.kubernetes.cni)]
     one = chance.choice(quick)
     two = (one, chance.choice([d for d in quick if d.machine != one.machine]))
     print(f"seed {SEED + number}: {two[0].name} and {two[1].name}")
