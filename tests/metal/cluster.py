@@ -1,5 +1,6 @@
 """What stands in for the internet in a deploy: the lab's bundle, Debian's packages, the time."""
 
+import shlex
 import sys
 
 from deploys.subjects import SUBJECTS
@@ -9,6 +10,9 @@ from homelab_tools.lab.plan import GATEWAY
 from homelab_tools.lab.recipes.bundle import bundle
 from homelab_tools.lab.vms import mirror, time_server
 from homelab_tools.metal import image
+from tests.e2e.support import slow_clock
+from tests.e2e.support.waiting import Condition, wait_for
+from tests.metal.rack import accelerator
 
 NO_TRANSLATIONS = """echo 'Acquire::Languages "none";' | sudo tee /etc/apt/apt.conf.d/lab"""
 # The reason is in homelab_tools/lab/vms/installed.sh. New services inherit it.
@@ -40,8 +44,27 @@ def declare_only_the_last_machine(rack):
     inventory.write_text(inventory.read_text().replace("\ncontrol_plane = ", changes))
     lock.beside(inventory).write_text(lock.text(made.site.lock))
     site = load_site(inventory)
+    if accelerator() == "tcg":
+        reboot_with_a_slow_clock(rack, site.machines[0])
     adapt(rack, site.machines[0])
     serve_packages_and_time(rack, site, site.machines[0])
+
+
+def reboot_with_a_slow_clock(rack, machine):
+    """Otherwise an emulated control plane on a slow processor answers too late for drift."""
+    options = slow_clock.kernel_options()
+    script = f"""set -e
+    echo 'GRUB_CMDLINE_LINUX_DEFAULT="{options}"' >/etc/default/grub.d/lab.cfg
+    update-grub
+    systemd-run --on-active=2 --timer-property=AccuracySec=1 systemctl reboot"""
+    rack.ssh(machine, f"sudo sh -c {shlex.quote(script)}")
+
+    def not_booted():
+        _, screen = rack.try_ssh(machine, "cat /proc/cmdline")
+        return "" if options in screen else screen or "no answer"
+
+    wait_for([Condition("it has booted with the slow clock", not_booted)], 600)
+    rack.ssh(machine, f"sudo sh -ec {shlex.quote(slow_clock.CATCH_UP)}")
 
 
 def adapt(rack, machine):

@@ -197,10 +197,13 @@ class Rack(ExitStack):
     def metal(self, *words):
         return self.homelab("metal", *words, "--kernel-options", kernel_options())
 
-    def ssh(self, machine, script):
+    def try_ssh(self, machine, script):
         """Only with the pinned host key."""
         login = ("-oStrictHostKeyChecking=yes", f"{machine.ssh_user}@{machine.address}")
-        code, screen = end(self.type("ssh", "-oBatchMode=yes", *login, script))
+        return end(self.type("ssh", "-oBatchMode=yes", *login, script))
+
+    def ssh(self, machine, script):
+        code, screen = self.try_ssh(machine, script)
         assert code == 0, screen
         return screen.strip()
 
