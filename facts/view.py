@@ -145,6 +145,13 @@ class Observed:
     def name(self) -> str:
         return self.machine.name
 
+    @property
+    def written_paths(self) -> frozenset[str] | None:
+        """The files that the deploy writes. None without a survey, on which ``layers`` depend."""
+        if self.facts.survey is None:
+            return None
+        return frozenset(document.path for layer in self.layers for document in layer.documents)
+
 
 @dataclass(frozen=True)
 class View:

@@ -4,13 +4,17 @@ changes nothing."""
 from __future__ import annotations
 
 import json
+import os
 import random
+import subprocess
+import sys
 from base64 import b64decode
 from collections.abc import Iterator
 from contextlib import contextmanager
 
 import pytest
 
+from homelab_tools.lab.paths import REPO
 from tests.e2e.support import fingerprint, sites
 from tests.e2e.support.drift import Seen, drift, undo, until_clean
 from tests.e2e.support.drifts import DRIFTS
@@ -18,7 +22,7 @@ from tests.e2e.support.drifts.addons import OBJECTS
 from tests.e2e.support.drifts.drift import ETCDCTL
 from tests.e2e.support.health import wait_until_healthy
 from tests.e2e.support.pyinfra import deploy
-from tests.e2e.support.rig import Rig
+from tests.e2e.support.rig import INVENTORY, Rig
 
 pytestmark = pytest.mark.long
 
@@ -87,6 +91,13 @@ def test_a_machine_that_is_off_does_not_hide_the_drift_of_others(rig: Rig) -> No
     assert [f for f in seen.findings if f["id"].startswith(other.finding)]
     wait_until_healthy(rig)
     assert until_clean(rig, SETTLED_S).ids == set()
+
+
+def test_no_time_out_looks_like_a_difference(rig):
+    words = rig.lab.nsenter([sys.executable, "-m", "tests.e2e.support.unanswered", INVENTORY])
+    caused = json.loads(subprocess.check_output(words, cwd=REPO, env=os.environ | rig.environment))
+    assert {"survey", "etcd members"} <= caused.keys()
+    assert {name: ids for name, ids in caused.items() if ids} == {}
 
 
 def test_a_command_that_hangs(rig: Rig) -> None:

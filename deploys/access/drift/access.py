@@ -153,10 +153,9 @@ def _access_files(observed: Observed, read: Accounts) -> Iterator[Finding]:
 
 def _secrets(observed: Observed) -> Iterator[Finding]:
     """Kubeconfigs, their copies, and sshd's keys. Another area checks the deploy's own files."""
-    read = observed.facts.keys
-    if read is None:
+    read, ours = observed.facts.keys, observed.written_paths
+    if read is None or ours is None:
         return
-    ours = {document.path for layer in observed.layers for document in layer.documents}
     for file in read.files or ():
         if file.path in ours or file.path.startswith(FOLDERS):
             continue

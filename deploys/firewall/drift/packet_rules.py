@@ -83,8 +83,8 @@ def _is_declared(view: View, observed: Observed, chain: Chain, rule: PacketRule)
     ):
         return True
     survey = observed.facts.survey
-    in_container = survey is not None and survey.is_container
-    return rule.target.startswith(CHAINS) or (in_container and rule.target in IN_CONTAINERS)
+    maybe_container = survey is None or survey.is_container
+    return rule.target.startswith(CHAINS) or (maybe_container and rule.target in IN_CONTAINERS)
 
 
 def _is_pending(observed: Observed) -> bool:

@@ -23,7 +23,9 @@ def findings(view: View, observed: Observed) -> Iterator[Finding]:
     """Without the deploy's own files, which their layers check."""
     entries = (observed.facts.modes.entries or ()) if observed.facts.modes else ()
     paths = {entry.path for entry in entries}
-    ours = {document.path for layer in observed.layers for document in layer.documents}
+    ours = observed.written_paths
+    if ours is None:
+        return
     ours |= {path for layer in observed.layers for path in layer.absent}
     # The runtime takes the first configuration in the order of their names.
     known = (*POD_NETWORKS, CALICO_CONFLIST) if derived.has_calico(view.site) else POD_NETWORKS

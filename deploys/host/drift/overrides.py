@@ -23,10 +23,9 @@ KNOWN = (
 
 def findings(view: View, observed: Observed) -> Iterator[Finding]:
     """All files that no layer of the deploy writes."""
-    read = observed.facts.overrides
-    if read is None:
+    read, ours = observed.facts.overrides, observed.written_paths
+    if read is None or ours is None:
         return
-    ours = {document.path for layer in observed.layers for document in layer.documents}
     ours |= {f.path for f in read.registries or () if _is_declared(view.site, f.path)}
     rules = {file.path: "access.starting" for file in read.starting or ()}
     rules |= {file.path: "host.unit-override" for file in read.files or ()}

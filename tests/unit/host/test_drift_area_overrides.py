@@ -30,6 +30,12 @@ def test_the_deploys_files_are_declared() -> None:
     assert found("overrides-lab") == []
 
 
+def test_without_a_survey_no_file_counts_as_undeclared():
+    """The deploy's own files are then unknown, and the fix would delete kubelet's unit."""
+    seen = view({"cp1": {"survey": None, "overrides": facts.parse(capture("overrides-lab"))}})
+    assert list(findings(seen, seen.machine("cp1"))) == []
+
+
 def test_manual_overrides_are_reported() -> None:
     assert found("overrides-bad-day") == [
         ("host.unit-override", "/etc/systemd/system/containerd.service.d/mine.conf", "there"),
