@@ -33,8 +33,9 @@ ITSELF = tuple(
     for kind in ("leases", "masterleases", "peerserverleases", "events", "minions")
 )
 # Without the suite's own files: on overlayfs, even reading such a folder changes it.
+# Without the stamps of jobs too, whose timers may elapse meanwhile.
 TIMES = """find /etc /usr/local /var/lib/homelab /root -xdev ! -path '/root/drift-kept/*' \
-    -printf '%p %T@ %C@\\n' | sort"""
+    ! -path '/var/lib/homelab/jobs*' -printf '%p %T@ %C@\\n' | sort"""
 PROGRAM = "/usr/local/sbin"  # the first folder in sudo's secure_path
 
 

@@ -58,6 +58,9 @@ def pytest_runtest_makereport(
     if report.failed and rig is not None:
         dest = rig.folder / "failures" / item.name.replace("/", "-")
         report.sections.append(("Logs of all machines", collected(rig.lab, dest)))
+        dest.mkdir(parents=True, exist_ok=True)
+        # pytest prints it only when the whole suite has ended.
+        (dest / f"pytest-{report.when}.txt").write_text(report.longreprtext)
         if item.get_closest_marker("foundation"):
             item.session.shouldfail = f"{item.name} failed, and all else builds on it"
     return report
