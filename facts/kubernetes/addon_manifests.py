@@ -13,6 +13,7 @@ import yaml
 from pyinfra.api.facts import FactBase
 
 from facts.kubernetes.addons import settings_of
+from facts.kubernetes.object_diff import printed_manifests
 from facts.questions import answers, questions
 from facts.record import Reading, Record, mark_unread, parse_output
 
@@ -42,10 +43,10 @@ def parse(output: list[str]) -> AddonList:
 
 
 def _addon(text: str) -> Addon:
-    try:  # kubeadm's messages about patches come before the first document
+    try:
         objects = {
             f"{item['kind'].lower()}/{item['metadata']['name']}": item
-            for item in yaml.safe_load_all(text[text.index("---") :])
+            for item in yaml.safe_load_all(printed_manifests(text))
         }
     except yaml.YAMLError as error:
         raise ValueError("kubeadm's manifests are no YAML") from error

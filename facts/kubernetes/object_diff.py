@@ -130,8 +130,14 @@ def _of_kubeadm(addon: str, config: str) -> list[Object]:
     text = _run(
         ["kubeadm", "init", "phase", "addon", addon, "--config", config, "--print-manifest"]
     )
-    # Messages come first, and the first separator may have no line of its own.
-    return _parse_yaml(text.partition("---")[2])
+    return _parse_yaml(printed_manifests(text))
+
+
+def printed_manifests(text: str) -> str:
+    """The YAML in the output of kubeadm's --print-manifest. Messages come first, and no newline
+    follows the separator before an object that can be patched: CoreDNS's Deployment, and from 1.37
+    on kube-proxy's DaemonSet."""
+    return re.sub("(?m)^---", "---\n", text.partition("---")[2])
 
 
 def _of_helm(api: Api, name: str) -> list[Object]:
