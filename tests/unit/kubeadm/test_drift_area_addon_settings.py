@@ -45,6 +45,15 @@ def test_an_edit_is_one_finding(old, new, beginning):
     assert new.split()[-1] in found.diff + found.actual
 
 
+@pytest.mark.parametrize("name", ["addon-manifests-lab", "addon-manifests-1.37"])
+def test_no_object_is_lost_at_a_separator_without_a_newline(name):
+    found = addon_manifests.parse(capture(name)).addons
+    assert {addon.workload: set(addon.settings) for addon in found} == {
+        "deployment/coredns": {"configmap/coredns", "service/kube-dns"},
+        "daemonset/kube-proxy": {"configmap/kube-proxy"},
+    }
+
+
 def test_only_a_deleted_config_map_is_missing():
     assert look() == look(codes={"configmap/coredns": 1}) == []
     assert [found.actual for found in look(codes={"configmap/coredns": 4})] == ["missing"]
