@@ -14,6 +14,7 @@ from contextlib import contextmanager
 
 import pytest
 
+from homelab.documents.job import STAMPS
 from homelab_tools.lab.paths import REPO
 from tests.e2e.support import fingerprint, sites
 from tests.e2e.support.drift import Seen, drift, undo, until_clean
@@ -34,8 +35,8 @@ ITSELF = tuple(
 )
 # Without the suite's own files: on overlayfs, even reading such a folder changes it.
 # Without the stamps of jobs too, whose timers may elapse meanwhile.
-TIMES = """find /etc /usr/local /var/lib/homelab /root -xdev ! -path '/root/drift-kept/*' \
-    ! -path '/var/lib/homelab/jobs*' -printf '%p %T@ %C@\\n' | sort"""
+TIMES = f"""find /etc /usr/local /var/lib/homelab /root -xdev ! -path '/root/drift-kept/*' \
+    ! -path '{STAMPS}*' -printf '%p %T@ %C@\\n' | sort"""
 PROGRAM = "/usr/local/sbin"  # the first folder in sudo's secure_path
 
 
