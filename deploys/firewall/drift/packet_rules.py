@@ -88,6 +88,8 @@ def _is_declared(view: View, observed: Observed, chain: Chain, rule: PacketRule)
 
 
 def _is_pending(observed: Observed) -> bool:
-    """Whether the NAT table is that of an earlier declaration, which its layer reports."""
-    state = (observed.facts.layers or {}).get("cni-bridge")
+    """Whether the NAT table may be that of an earlier declaration, which its layer reports."""
+    if observed.facts.layers is None:
+        return True
+    state = observed.facts.layers.get("cni-bridge")
     return state is not None and all(layer.digest != state.applied for layer in observed.layers)

@@ -263,6 +263,7 @@ def test_files_of_a_layer_are_left_to_the_comparison_of_layers() -> None:
     assert subjects(found(facts), "access.mode") == [ENCRYPTION]
     layer = Layer("control-plane", (Document(ENCRYPTION, "x", mode=0o600, secret=True),))
     assert found(facts, layers=(layer,)) == []
+    assert found(facts | {"survey": None}) == []  # the layers are then unknown
 
 
 def test_unsafe_sshd_settings() -> None:

@@ -44,7 +44,7 @@ def look(machine, name="w1", site=SITE):
         for field, fact in (("modes", Modes()), ("packet_rules", PacketRules()))
     }
     assert not any(fact.unread for fact in facts.values())
-    seen = view({name: facts}, site)
+    seen = view({name: facts | {"layers": {}}}, site)
     return [f for area in (modes, packet_rules) for f in area.findings(seen, seen.machine(name))]
 
 
