@@ -21,6 +21,7 @@ from operations.phase import perform
 
 PHASES = (
     storage.check_before_leaving,
+    reset.keep_passwords,
     reset.evict_pods,
     reset.back_up_volumes,
     reset.remove,

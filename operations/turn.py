@@ -135,7 +135,7 @@ def is_balancer(run: Run, machine: Machine) -> bool:
         return False
     if run.phase(machine) == "ours":
         return True
-    # A node has their files before they start, and keeps them when a reset stops them.
+    # A node has their files before they start, and a reset may leave some of them.
     vip = run.layers.get((machine.name, "keepalived"))
     is_off = derived.is_node(machine) and vip is not None and bool(vip.stopped_units)
     return run.surveys[machine.name].balances and not is_off

@@ -9,6 +9,7 @@ from pyinfra.api import StringCommand, operation
 from facts.layer import APPLIED
 from facts.preflight.survey import CLAIM, IDENTITY, RESTORING, TOKENS
 from homelab import shell
+from homelab.documents.job import STAMPS
 from homelab.documents.kept import WAY_BACK
 from homelab.paths import CALICO_STATE
 from operations.step import step_script
@@ -29,14 +30,19 @@ REMAINS = (
 )
 
 # The layers that depend on the machine's roles. It may join again with other roles.
-ROLE_LAYERS = ("haproxy", "keepalived", "serving", "renewal", "backup", "notify", "updates")
+ROLE_LAYERS = (
+    *("haproxy", "keepalived", "serving", "renewal", "notify", "updates", "fencing"),
+    *("backup", "volumes", "backup-programs"),
+)
 
 
 def reset_script() -> str:
     """Shell that stops the cluster's services and deletes all of the cluster's files."""
     stop = "systemctl disable --now {} 2>/dev/null || :"
-    services = ("keepalived", "haproxy", "homelab-serving-csrs.timer", "kubelet")
-    layers = shell.script("operations/wipe_layers.sh", applied=APPLIED, layers=ROLE_LAYERS)
+    services = ("homelab-fencing", "keepalived", "haproxy", "homelab-serving-csrs.timer", "kubelet")
+    layers = shell.script(
+        "operations/wipe_layers.sh", applied=APPLIED, layers=ROLE_LAYERS, stamps=STAMPS
+    )
     return step_script(BEGIN, *(stop.format(name) for name in services), WIPE, layers, REMAINS)
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from pyinfra import host, inventory
+from pyinfra import host
 from pyinfra.api.exceptions import DeployError
 
 from deploys.backup import (
@@ -17,13 +17,14 @@ from deploys.backup import (
     secret_files,
     timers,
 )
+from deploys.backup.last_passwords import read_copy
 from deploys.backup.programs import Failure
 from homelab.documents.document import Layer
 from homelab.site import derived
 from homelab.site.model import Machine, Site
 from homelab.site.rules.backup import weaknesses
 from homelab.site.text_file import TextFileError
-from operations import controller, layer, quiet
+from operations import controller, layer
 from operations.run import Run
 
 FIRST_BACKUP_S = 12 * 3600
@@ -40,9 +41,7 @@ def read_environment(site: Site) -> str:
         text = credentials.read_file(file)
         for plane in derived.control_planes(site):
             if needed - credentials.values(text).keys():
-                command = f"[ ! -e {copy} ] || cat {copy}"
-                there = quiet.read_quietly(inventory.get_host(plane.name), command)
-                text = credentials.merge(text, there, f"{plane.name}: {copy}")
+                text = credentials.merge(text, read_copy(plane.name), f"{plane.name}: {copy}")
         if controller_files.personal_keys(site):
             needed.append(credentials.CONTROLLER)
         return credentials.complete(text, needed, file)

@@ -2,10 +2,18 @@
 
 from __future__ import annotations
 
+from deploys.backup import last_passwords
 from deploys.backup.volumes import leaving
 from deploys.kubeadm.steps import leave
 from homelab.site.model import Machine
 from operations.phase import phase
+
+
+@phase("Keep the backup passwords", when=lambda plan: plan.anchor is None)
+def keep_passwords(plan: leave.Plan, machine: Machine) -> None:
+    wiped = [one.name for one in plan.leaving if one.name in plan.reachable]
+    if [machine.name] == wiped[:1]:
+        last_passwords.keep(plan.run.site, wiped)
 
 
 @phase("Evict the pods", on=lambda plan: [plan.anchor], after="evict the pods")

@@ -30,7 +30,9 @@ ITEMS = [
 ]  # fmt: skip
 FOLDERS = {"w1": "pvc-1_photos_data", "cp1": "pvc-4_wiki_data"}
 LIST, CLAIMS, PLAN = "-xtype d", "get persistentvolumeclaims", "homelab/volumes plan"
+CREDENTIALS = "/etc/kubernetes/homelab/volumes ] || echo there"
 FAILS = {"success": False}
+PASSWORD = "RESTIC_PASSWORD=hunter2\n"
 
 
 def offer(id="ab" * 32, hours=5, problem="", free=10**9):
@@ -51,6 +53,7 @@ def run(folder, deploy, *data, says=(), away="", blank="", how="-y") -> Ran:
         own = {
             CLAIMS: json.dumps({"items": ITEMS}),
             LIST: FOLDERS.get(name, ""),
+            CREDENTIALS: "there",
             "|| echo there": "there",
             PLAN: json.dumps([offer()]),
             **dict(says),
@@ -174,6 +177,31 @@ def test_a_reset_backs_up_after_the_drain(tmp_path):
         "pods of w1 move away", "back up the volumes", "node w1", "end all pods",
         "back up the last writes", "wipe the machine",
     ]  # fmt: skip
+
+
+def test_a_reset_can_be_repeated_on_a_machine_with_the_timer_but_no_credentials(tmp_path):
+    ran = run(tmp_path, "reset", "machine=w1", blank="w1", says={CREDENTIALS: ""})
+    assert ran.code == 0, ran.err
+    assert ran_on(ran, "w1") == ["Leave: wipe the machine"]
+
+
+@pytest.mark.parametrize("here", [None, "RESTIC_PASSWORD=old\n", "damaged\n", PASSWORD])
+def test_the_last_copy_of_the_password_outlives_the_cluster(tmp_path, here):
+    file = tmp_path / ".homelab/lab/restic.env"
+    if here:
+        file.parent.mkdir(parents=True)
+        file.write_text(here)
+    ran = run(tmp_path, "reset", "cluster=lab", says={"restic.env ] || cat": PASSWORD})
+    assert ran.code == 0, ran.err
+    assert file.read_text() == (here or PASSWORD)
+    assert [one.read_text() for one in file.parent.glob("restic*.env")].count(PASSWORD) == 1
+    assert ("keep the backup passwords" in ran_on(ran, "cp1")[0]) == (here != PASSWORD)
+    assert "hunter2" not in ran.out + ran.err + str(ran.executed)
+
+
+def test_no_cluster_is_deleted_while_its_passwords_cannot_be_read(tmp_path):
+    ran = run(tmp_path, "reset", "cluster=lab", says={"restic.env ] || cat": FAILS})
+    assert (ran.code, ran.steps) == (1, [])
 
 
 def test_volumes_do_not_leave_together_with_their_backup(tmp_path):

@@ -12,7 +12,7 @@ from pyinfra.api.exceptions import DeployError
 
 from deploys.backup import operations as restore
 from deploys.backup import timers
-from deploys.backup.documents import command, settings
+from deploys.backup.documents import VOLUMES_FOLDER, command, settings
 from deploys.backup.programs.restic import Snapshot
 from deploys.backup.programs.volume_records import saved_as
 from deploys.backup.programs.volume_snapshots import Copy, Wish, choose, copies
@@ -52,7 +52,7 @@ def check_volumes(
                     f"{name}: {', '.join(claims)} would leave together with their backup. Move the "
                     f"repository to another machine, or add: --data without_backup={name}"
                 )
-        if claims and not allowed and reading.has(name, NIGHTLY):
+        if claims and not allowed and _backs_up(name):
             to_save.add(name)
             logger.info(f"{name}: backs up its volumes first: {', '.join(claims)}")
         elif claims:
@@ -74,6 +74,11 @@ def check_volumes(
             f"Or, if this data may be lost, add: --data without_backup={_target(run)}"
         )
     return frozenset(to_save)
+
+
+def _backs_up(machine: str) -> bool:
+    """A reset by release 3d8a122b deletes the credentials, but leaves the timer."""
+    return reading.has(machine, NIGHTLY) and reading.has(machine, VOLUMES_FOLDER)
 
 
 def _aliases(run: Run, machine: str) -> list[str]:

@@ -5,9 +5,11 @@ from dataclasses import replace
 
 import pytest
 
+from deploys.fencing.documents import fencing
 from deploys.subjects import SUBJECTS
 from facts.layer import APPLIED
 from facts.preflight.survey import CLAIM, RESTORING, TOKENS
+from homelab.documents.job import STAMPS
 from homelab.documents.kept import WAY_BACK
 from homelab.site import Backup
 from operations.layer import apply_script, pack_documents
@@ -58,6 +60,7 @@ def test_a_reset_keeps_volumes_and_deletes_the_records_of_the_cluster(member):
 def test_a_reset_stops_the_services_for_good_before_it_deletes(member):
     member.does(reset_script())
     calls = member.read("/calls").splitlines()
+    assert "systemctl disable --now homelab-fencing" in calls
     for name in ("keepalived", "haproxy", "homelab-serving-csrs.timer", "kubelet"):
         assert f"systemctl disable --now {name}" in calls
 
@@ -68,13 +71,16 @@ def test_a_reset_leaves_no_file_of_a_control_plane_for_a_later_worker(member):
     plane, worker = (SUBJECTS.machine_layers(run_of(site), site.machines[n]) for n in (0, -1))
     managed = {p for one in worker for p in (*one.absent, *(d.path for d in one.documents))}
     own = {document.path for layer in plane for document in layer.documents} - managed
+    plane = [*plane, fencing(site, site.machines[0])]
+    own |= {d.path for one in plane if one.name in ("volumes", "fencing") for d in one.documents}
     for layer in plane:
         if files := tuple(document for document in layer.documents if document.path in own):
             bare = replace(layer, documents=files, check="", activate="", absent=())
             member.does(apply_script(bare), stdin=pack_documents(files))
     edited = "/etc/haproxy/haproxy.cfg"
     enabled = "/etc/systemd/system/timers.target.wants/homelab-backup.timer"
-    for path in (edited, enabled):
+    own.add(failed := f"{STAMPS}/homelab-updates-turns.failed")
+    for path in (edited, enabled, failed):
         member.write(path)
     member.program("systemctl", '#!/bin/sh\necho "$*" >>/calls')
 
