@@ -106,6 +106,7 @@ def test_a_machine_is_installed_again_and_no_row_is_lost(lab: Storage) -> None:
     before = rows(lab)
     with writing(lab) as confirmed:
         assert "daemon/pages" in lab.run("reset", "machine=w2")
+    assert "with no new backup" in lab.run("reset", "machine=w2")  # it can be repeated
     replace_machines(lab.rig, ["w2"])
     assert "deploys/restore_volumes.py --data only=missing" in lab.run("cluster")
     lab.load_images("w2")
@@ -131,6 +132,7 @@ def test_a_deleted_cluster_comes_back_on_blank_machines(lab: Storage) -> None:
     lab.in_diary("bound", "echo the last day >/pages/mood")
     lab.kubectl(psql("rw", WRITE))
     before = rows(lab)
+    lab.rig.kubeconfig.with_name("restic.env").unlink()  # cp1 has the last copy
     lab.run("reset", f"cluster={lab.rig.site.name}")
     replace_machines(lab.rig, ["cp1", "w2"])
     lab.rig.root("w1", "rm -r /var/lib/local-path")

@@ -91,7 +91,7 @@ def replaced(path: str, old: str, new: str) -> tuple[str, str]:
     keep = f"/root/drift-kept{path}"
     inject = (
         f"mkdir -p $(dirname {keep}); cp -p {path} {keep}; "
-        f"sed 's#{old}#{new}#' {keep} > {keep}.new; ! cmp -s {keep} {keep}.new; "
+        f"sed 's#{old}#{new}#' {keep} > {keep}.new; ! cmp -s {keep} {keep}.new || exit 1; "
         f"cat {keep}.new > {path}; rm {keep}.new"
     )
     return inject, f"cat {keep} > {path}; touch -r {keep} {path}; rm {keep}"

@@ -74,7 +74,11 @@ NETWORK = (
         "network.default-route/w2",
     ),
     make_drift(
-        "cni-edited", "w2", *edited("/etc/cni/net.d/10-homelab.conflist", " "), "cni-bridge.file/w2"
+        "cni-edited",
+        "w2",
+        *edited("/etc/cni/net.d/10-homelab.conflist", " "),
+        "cni-bridge.file/w2",
+        cni="bridge",
     ),
     make_drift(
         "pod-route-gone",
@@ -82,6 +86,7 @@ NETWORK = (
         "ip route show proto static > /root/r; ip route | grep -m1 ' via 10.77.0.1[12]' > /root/r; ip route del $(cat /root/r)",
         "ip route add $(cat /root/r)",
         "pod-routes.live/w2",
+        cni="bridge",
     ),
 )
 BALANCER = (
