@@ -1,0 +1,66 @@
+"""A node's disk boots with other NICs and another UUID, and its owner follows the manual."""
+
+import re
+import uuid
+
+import pytest
+
+from homelab_tools.lab.paths import REPO
+from tests.e2e.support import sites
+from tests.e2e.support.health import wait_until_healthy
+from tests.e2e.support.pyinfra import CLUSTER, Running, changes
+from tests.e2e.support.waiting import Condition, wait_for
+from tests.vms.bond import bond
+from tests.vms.test_5_cluster import BACK_S, DEPLOY_S
+from tests.vms.twin import BOOTED_S, MACHINE, settle, vms
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+
+def replace_mainboard(rig, macs):
+    libvirt, file = vms(rig).libvirt, rig.folder / "mainboard.xml"
+    domain = libvirt.domain(MACHINE)
+    rig.root(MACHINE, "sync")
+    libvirt.virsh("destroy", domain)
+    text = re.sub("(?<=<uuid>)[^<]+", str(uuid.uuid4()), libvirt.virsh("dumpxml", domain))
+    for old, new in macs.items():
+        text = text.replace(old, new)
+    file.write_text(text)
+    libvirt.virsh("undefine", domain)
+    libvirt.virsh("define", file)
+    rig.lab.start(MACHINE)
+    wait_for([Condition("it boots", lambda: "" if bond(rig, MACHINE) else "no bond")], BOOTED_S)
+
+
+def console_commands(rig, mac):
+    section = (REPO / "docs/operate/nodes.md").read_text().partition("## Replace a mainboard")[2]
+    commands = re.search("```sh\n(.*?)```", section, re.S)[1]
+    port = rig.root(MACHINE, f"ip -br link | grep {mac}").split()[0]
+    commands = commands.replace("enp3s0", port).replace("192.168.10.14", rig.address(MACHINE))
+    return commands.replace("192.168.10.1", rig.site.network.gateway)
+
+
+def test_a_new_mainboard_as_the_manual_describes_it(rig):
+    (machine,) = rig.site.machines
+    macs = {nic.mac: f"02:b0:00:00:00:0{number}" for number, nic in enumerate(machine.nics)}
+    nics = f"tuple(nic.replace(mac={macs!r}[nic.mac]) for nic in _lab.machines[0].nics)"
+    site = sites.changed(rig, "mainboard", f"machines=(_lab.machines[0].replace(nics={nics}),)")
+
+    def deploy(name, *more):
+        return Running(rig, name, CLUSTER, "-y", *more, inventory=site).wait(DEPLOY_S)
+
+    replace_mainboard(rig, macs)
+    assert not bond(rig, MACHINE).legs
+    vms(rig).switch.bundle(vms(rig).machine(MACHINE), "none")
+    rig.root(MACHINE, f"set -e\n{console_commands(rig, macs[machine.nics[0].mac])}", BOOTED_S)
+    refused = deploy("mainboard-unnamed")
+    assert refused.returncode == 1
+    assert f"new_hardware={MACHINE}" in refused.output
+    done = deploy("mainboard", "--data", f"new_hardware={MACHINE}")
+    assert done.returncode == 0, done.output[-5000:]
+    vms(rig).switch.bundle(vms(rig).machine(MACHINE), "lacp")
+    settle(rig)
+    wait_until_healthy(rig, BACK_S)
+    again = deploy("mainboard-again", "--json")
+    assert again.returncode == 0, again.output[-3000:]
+    assert not changes(again).made
