@@ -9,7 +9,7 @@ from homelab.site.model import Machine
 from operations.phase import phase
 
 
-@phase("Keep the backup passwords", when=lambda plan: plan.anchor is None)
+@phase("Keep the backup passwords")
 def keep_passwords(plan: leave.Plan, machine: Machine) -> None:
     wiped = [one.name for one in plan.leaving if one.name in plan.reachable]
     if [machine.name] == wiped[:1]:

@@ -185,18 +185,35 @@ def test_a_reset_can_be_repeated_on_a_machine_with_the_timer_but_no_credentials(
     assert ran_on(ran, "w1") == ["Leave: wipe the machine"]
 
 
-@pytest.mark.parametrize("here", [None, "RESTIC_PASSWORD=old\n", "damaged\n", PASSWORD])
-def test_the_last_copy_of_the_password_outlives_the_cluster(tmp_path, here):
+@pytest.mark.parametrize(
+    ("target", "here", "added", "beside"),
+    [
+        ("cluster=lab", "", PASSWORD, []),
+        ("machine=cp1", "GOGC=9\n", PASSWORD, []),
+        ("cluster=lab", PASSWORD, "", []),
+        ("cluster=lab", "RESTIC_PASSWORD=old\n", "", [PASSWORD]),
+        ("cluster=lab", "damaged\n", "", [PASSWORD]),
+    ],
+)
+def test_the_last_copy_of_the_password_outlives_a_reset(tmp_path, target, here, added, beside):
     file = tmp_path / ".homelab/lab/restic.env"
     if here:
         file.parent.mkdir(parents=True)
         file.write_text(here)
-    ran = run(tmp_path, "reset", "cluster=lab", says={"restic.env ] || cat": PASSWORD})
+    says = {"restic.env ] || cat": PASSWORD, "alarm list": answers.etcd(plans.site("lab"), ())}
+    ran = run(tmp_path, "reset", target, says=says)
     assert ran.code == 0, ran.err
-    assert file.read_text() == (here or PASSWORD)
-    assert [one.read_text() for one in file.parent.glob("restic*.env")].count(PASSWORD) == 1
-    assert ("keep the backup passwords" in ran_on(ran, "cp1")[0]) == (here != PASSWORD)
+    assert file.read_text() == here + added
+    assert [one.read_text() for one in file.parent.glob("restic-*")] == beside
+    assert ("keep the backup" in ran_on(ran, "cp1")[0]) == (here != PASSWORD)
     assert "hunter2" not in ran.out + ran.err + str(ran.executed)
+
+
+def test_a_replaced_password_outlives_a_reset(tmp_path):
+    run(tmp_path, "reset", "cluster=lab", says={"replaced-*.json": '{"passwords": ["former"]}'})
+    (kept,) = tmp_path.glob(".homelab/lab/restic*")
+    assert "former" in kept.read_text()
+    assert kept.stat().st_mode & 0o777 == 0o600
 
 
 def test_no_cluster_is_deleted_while_its_passwords_cannot_be_read(tmp_path):
