@@ -106,6 +106,8 @@ def test_one_deploy_renews_everything_that_has_expired(rig: Rig) -> None:
     assert done.returncode == 0, done.output[-3000:]
     wait_until_healthy(rig)
     assert rig.root(worker, pods) == before != ""
+    for name in rig.nodes:  # or kubelet would not start a year later
+        rig.root(name, "grep -q kubelet-client-current.pem /etc/kubernetes/kubelet.conf")
     again = deploy(rig, "after-a-year-again", "--json")
     assert again.returncode == 0, again.output[-3000:]
     assert not changes(again).made

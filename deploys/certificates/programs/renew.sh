@@ -62,11 +62,18 @@ restart_static_pods() {
 # kubelet renews its own certificate, but not if that has expired.
 renew_kubelet() {
 	pem=/var/lib/kubelet/pki/kubelet-client
-	[ ! -s /etc/kubernetes/kubelet.conf ] ||
-		! openssl x509 -noout -checkend 0 -in $pem-current.pem >/dev/null 2>&1 || return 0
-	rm -rf /etc/kubernetes/kubelet.conf $pem-*
-	kubeadm init phase kubeconfig kubelet --config "$config"
-	systemctl restart kubelet
+	if [ ! -s /etc/kubernetes/kubelet.conf ] ||
+		! openssl x509 -noout -checkend 0 -in $pem-current.pem >/dev/null 2>&1; then
+		rm -rf /etc/kubernetes/kubelet.conf $pem-*
+		kubeadm init phase kubeconfig kubelet --config "$config"
+		systemctl restart kubelet
+	fi
+	# kubelet does not start once a certificate that is embedded in kubelet.conf has expired
+	# (LoadClientConfig in pkg/kubelet/certificate/bootstrap). The phase points the file to the
+	# rotated one; if kubelet has not written that yet, the next night's run does it.
+	grep -qs client-certificate-data /etc/kubernetes/kubelet.conf || return 0
+	for _ in $(seq 30); do [ -e $pem-current.pem ] || sleep 1; done
+	kubeadm init phase kubelet-finalize all --config "$config"
 }
 
 step_aside() {

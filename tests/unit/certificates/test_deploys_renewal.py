@@ -87,6 +87,13 @@ def test_certificates_with_enough_time_are_left_alone(tmp_path: Path) -> None:
     assert (done.returncode, done.stdout) == (0, "no certificate expires within 60 days\n")
 
 
+def test_kubelet_is_pointed_to_the_certificate_that_it_rotates(tmp_path):
+    programs(tmp_path, kubeadm='echo "$*"')
+    done = run(tmp_path, 200, "kubelet.conf", b"    client-certificate-data: LS0t\n")
+    assert done.returncode == 0
+    assert done.stdout.startswith("init phase kubelet-finalize all --config ")
+
+
 @pytest.mark.parametrize("days", [59, 1])
 def test_nothing_is_renewed_if_the_api_does_not_answer(tmp_path: Path, days: int) -> None:
     done = run(tmp_path, days)
