@@ -36,7 +36,12 @@ def start_over(run: Run) -> None:
             "the inventory has no backup: declare backup=Backup(…), see docs/recover/backup.md"
         )
     wanted, needs, saves = _wanted(run), required(site), saves_first()
-    members = ", ".join(machine.name for machine in run.members)
+    # Not run.members, which leaves out the control planes that etcd knows by another address.
+    members = ", ".join(
+        node.name
+        for node in derived.nodes(site)
+        if run.surveys[node.name].membership(site.name) == "ours"
+    )
     run.forgotten = frozenset(machine.name for machine in derived.nodes(site))
     try:
         shown = look(run, "show", wanted, datetime.now(UTC).isoformat(), RECORD)

@@ -53,6 +53,13 @@ def test_a_living_cluster_is_wiped_only_on_demand(tmp_path: Path) -> None:
         assert why in ran.err
 
 
+def test_a_cluster_in_a_new_subnet_still_counts_as_living(tmp_path):
+    found = json.loads(json.dumps(living()).replace(":2380", "0:2380"))  # etcd's old addresses
+    ran = restore(tmp_path, found, "snapshot=latest", how=plans.DRY)
+    assert ran.code == 1
+    assert "cp1, cp2, cp3, w1, w2: the cluster on them would be wiped" in ran.err
+
+
 def test_an_interrupted_restore_of_blank_machines_begins_again(tmp_path: Path) -> None:
     """Its machines are no members yet, so no cluster is lost."""
     site = plans.site("lab")
