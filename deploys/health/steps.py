@@ -32,12 +32,17 @@ def separate_waiting_dns(run: Run) -> None:
         dns.separate_first_pods(name="Pod network: CoreDNS may move to other nodes")
 
 
+def _seconds_for_pods(run: Run) -> int:
+    """A restored cluster has Cilium's release already, so helm has not waited for the images."""
+    return max(run.site.timings.gate_s, gate.IMAGES_S if run.snapshot else 0)
+
+
 def spread_dns(run: Run) -> None:
     """Move one of CoreDNS's pods: at first both run on the first control plane."""
     if run.site.kubernetes.coredns and len(derived.nodes(run.site)) > 1:
         dns.spread_dns(
             name="Health: CoreDNS on more than one machine",
-            seconds=run.site.timings.gate_s,
+            seconds=_seconds_for_pods(run),
             restored=bool(run.snapshot),
             places=health.read_dns_places,
         )
@@ -92,9 +97,7 @@ def verify_control_plane(run: Run) -> None:
 
 def verify_cluster(run: Run) -> None:
     """Wait until the cluster is healthy, then test its traffic. Called on the anchor only."""
-    planes, seconds = len(derived.control_planes(run.site)), run.site.timings.gate_s
-    if run.snapshot:  # its release is there, so helm has not waited for the images
-        seconds = max(seconds, gate.IMAGES_S)
+    planes, seconds = len(derived.control_planes(run.site)), _seconds_for_pods(run)
     gate.pass_gate(
         name="Health: health check of the cluster",
         gate="health",
