@@ -13,6 +13,7 @@ from tests.e2e.support.health import wait_until_healthy
 from tests.e2e.support.measuring import judge_writers, probes
 from tests.e2e.support.report import Report
 from tests.e2e.support.rig import Rig
+from tests.e2e.support.waiting import Condition, wait_for
 
 pytestmark = [pytest.mark.usefixtures("healthy", "then_clean"), pytest.mark.on_vms]
 
@@ -26,6 +27,13 @@ def test_the_cluster_comes_back_after_a_power_failure(rig: Rig, report: Report) 
             list(at_once.map(rig.lab.kill, rig.nodes))
             on = max(at_once.map(rig.lab.start, rig.nodes))
         healthy_again = wait_until_healthy(rig)
+
+        def silent():
+            return ", ".join(
+                n for n in watched if not any(a.ok and a.end > on for a in running.attempts(n))
+            )
+
+        wait_for([Condition("every probe has an answer", silent)], 120)
     # read after the probes have ended, because later writes are stored too
     seen = running.all_attempts()
 
