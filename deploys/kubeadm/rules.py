@@ -89,7 +89,7 @@ RULES = {
     "etcd.alarm": Rule("etcd", C, "etcd refuses writes until the alarm is cleared",
                        f"on a control plane: {CLEAR_ALARM}"),
     "etcd.corrupt": Rule("etcd", C, "this member has other data than the others",
-                         f"run deploys/reset.py --data machine={{machine}}, then {CLUSTER}"),
+                         "replace the member: docs/recover/backup.md#when-etcd-has-an-alarm"),
     "etcd.size": Rule("etcd", M, "etcd refuses writes when its database reaches the quota",
                       f"on {{machine}}: {ETCDCTL} defrag, and delete objects that nobody needs if "
                       "that does not help"),

@@ -5,8 +5,7 @@ import uuid
 
 import pytest
 
-from homelab_tools.lab.paths import REPO
-from tests.e2e.support import sites
+from tests.e2e.support import manual, sites
 from tests.e2e.support.health import wait_until_healthy
 from tests.e2e.support.pyinfra import CLUSTER, Running, changes
 from tests.e2e.support.waiting import Condition, wait_for
@@ -32,14 +31,6 @@ def replace_mainboard(rig, macs):
     wait_for([Condition("it boots", lambda: "" if bond(rig, MACHINE) else "no bond")], BOOTED_S)
 
 
-def console_commands(rig, mac):
-    section = (REPO / "docs/operate/nodes.md").read_text().partition("## Replace a mainboard")[2]
-    commands = re.search("```sh\n(.*?)```", section, re.S)[1]
-    port = rig.root(MACHINE, f"ip -br link | grep {mac}").split()[0]
-    commands = commands.replace("enp3s0", port).replace("192.168.10.14", rig.address(MACHINE))
-    return commands.replace("192.168.10.1", rig.site.network.gateway)
-
-
 def test_a_new_mainboard_as_the_manual_describes_it(rig):
     (machine,) = rig.site.machines
     macs = {nic.mac: f"02:b0:00:00:00:0{number}" for number, nic in enumerate(machine.nics)}
@@ -51,14 +42,15 @@ def test_a_new_mainboard_as_the_manual_describes_it(rig):
 
     replace_mainboard(rig, macs)
     assert not bond(rig, MACHINE).legs
-    vms(rig).switch.bundle(vms(rig).machine(MACHINE), "none")
-    rig.root(MACHINE, f"set -e\n{console_commands(rig, macs[machine.nics[0].mac])}", BOOTED_S)
+    port = rig.root(MACHINE, f"ip -br link | grep {macs[machine.nics[0].mac]}").split()[0]
+    at_console = manual.commands("operate/nodes.md", "Replace a mainboard")[0]
+    rig.root(MACHINE, at_console.replace("enp3s0", port), BOOTED_S)
+    wait_until_healthy(rig, BACK_S)
     refused = deploy("mainboard-unnamed")
     assert refused.returncode == 1
     assert f"new_hardware={MACHINE}" in refused.output
     done = deploy("mainboard", "--data", f"new_hardware={MACHINE}")
     assert done.returncode == 0, done.output[-5000:]
-    vms(rig).switch.bundle(vms(rig).machine(MACHINE), "lacp")
     settle(rig)
     wait_until_healthy(rig, BACK_S)
     again = deploy("mainboard-again", "--json")
