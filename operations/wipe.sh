@@ -50,6 +50,18 @@ done
 # Cilium's BPF programs work as long as they are pinned, and would intercept packets of the next pod
 # network. Its CNI file would take precedence over the next network's.
 for link in cilium_vxlan cilium_host; do ip link delete $link 2>/dev/null || :; done
+# Without tcx (before Linux 6.6, so on Debian 12), they are tc filters: Cilium's
+# pkg/datapath/loader/tc.go. These outlive their pinned maps, and then drop the machine's packets.
+for link in $(ip -brief link | sed 's/[@ ].*//'); do
+	for side in ingress egress; do
+		tc filter show dev "$link" $side 2>/dev/null |
+			sed -n 's/.* pref \([0-9]*\) bpf .*handle \(0x[0-9a-f]*\) cil_.*/\1 \2/p' |
+			while read -r pref handle; do
+				tc filter delete dev "$link" $side pref "$pref" handle "$handle" bpf ||
+					[ ! -e "/sys/class/net/$link" ] # a dead pod's link goes away by itself
+			done
+	done
+done
 unmount /run/cilium/ # Cilium mounts the control groups there, whose files can't be deleted
 rm -rf /etc/cni/net.d/*cilium* /run/cilium /sys/fs/bpf/cilium /sys/fs/bpf/tc/globals/cilium_*
 rm -rf /etc/cni/net.d/*multus* # it would take precedence too, and has a token of this cluster
