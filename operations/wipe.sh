@@ -49,7 +49,7 @@ for namespace in /run/netns/cni-* /run/utsns/*-*-*-*-*; do
 done
 # Cilium's BPF programs work as long as they are pinned, and would intercept packets of the next pod
 # network. Its CNI file would take precedence over the next network's.
-for link in cilium_vxlan cilium_host; do ip link delete $link 2>/dev/null || :; done
+for link in cilium_vxlan cilium_host cilium_wg0; do ip link delete $link 2>/dev/null || :; done
 # Without tcx (before Linux 6.6, so on Debian 12), they are tc filters: Cilium's
 # pkg/datapath/loader/tc.go. These outlive their pinned maps, and then drop the machine's packets.
 for link in $(ip -brief link | sed 's/[@ ].*//'); do

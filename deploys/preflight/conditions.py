@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterator, Mapping
 
 from deploys.cilium.documents.migration import old_network
+from deploys.preflight.cilium_device import cilium_device
 from deploys.preflight.comparisons import (
     changes,
     clock,
@@ -208,7 +209,7 @@ def listeners(view: View) -> Iterator[Problem]:
 
 CONDITIONS: tuple[Condition, ...] = (
     privileges, debian, cgroups, size, disk_space, disk_speed, swap, shared_kernel, identity, clock,
-    own_address, nics, listeners, cluster, runtime, encryption, changes, pod_network,
+    own_address, nics, listeners, cluster, runtime, encryption, changes, pod_network, cilium_device,
     kubernetes, apis, etcd, virtual_ip, cilium_kernel, firewalls, rivals, services, next_boot,
     name_servers, other_networks, package_database, package_sources, virtual_machines,
     virtual_ports,

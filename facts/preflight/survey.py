@@ -181,6 +181,7 @@ class Survey:
     is_vm: bool = False  # also a container in a VM
     no_speed: list[str] = field(default_factory=list)  # ports that have a link, but no speed
     dns_routes: dict[str, str] = field(default_factory=dict)  # name server -> interface
+    bridges: list[str] = field(default_factory=list)  # also those of Open vSwitch
 
     @property
     def ahead(self) -> tuple[float, float] | None:
@@ -312,8 +313,11 @@ def _set_field(survey: Survey, tag: str, rest: str) -> None:
                     survey.below.setdefault(link["ifname"], []).append(lower)
                 if upper := link.get("master"):
                     survey.below.setdefault(upper, []).append(link["ifname"])
+                kind = link.get("linkinfo", {}).get("info_kind")
+                if kind in ("bridge", "openvswitch"):
+                    survey.bridges.append(link["ifname"])
                 # A bond has its first leg's MAC, even if that leg is missing.
-                if link.get("linkinfo", {}).get("info_kind") not in VIRTUAL:
+                if kind not in VIRTUAL:
                     mac = link.get("permaddr") or link.get("address", "")
                     survey.macs[mac.lower()] = link["ifname"]
                     if link.get("parentbus") and link.get("link_type") == "ether":
