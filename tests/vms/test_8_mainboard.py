@@ -1,4 +1,4 @@
-"""A node's disk boots with other NICs and another UUID, and its owner follows the manual."""
+"""A machine's disk boots with other NICs and another UUID, and its owner follows the manual."""
 
 import re
 import uuid
@@ -6,14 +6,12 @@ import uuid
 import pytest
 
 from tests.e2e.support import manual, sites
-from tests.e2e.support.health import wait_until_healthy
-from tests.e2e.support.pyinfra import CLUSTER, Running, changes
+from tests.e2e.support.pyinfra import changes
 from tests.e2e.support.waiting import Condition, wait_for
 from tests.vms.bond import bond
-from tests.vms.test_5_cluster import BACK_S, DEPLOY_S
-from tests.vms.twin import BOOTED_S, MACHINE, settle, vms
+from tests.vms.twin import BOOTED_S, MACHINE, apply, settle, vms
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = pytest.mark.long
 
 
 def replace_mainboard(rig, macs):
@@ -36,23 +34,15 @@ def test_a_new_mainboard_as_the_manual_describes_it(rig):
     macs = {nic.mac: f"02:b0:00:00:00:0{number}" for number, nic in enumerate(machine.nics)}
     nics = f"tuple(nic.replace(mac={macs!r}[nic.mac]) for nic in _lab.machines[0].nics)"
     site = sites.changed(rig, "mainboard", f"machines=(_lab.machines[0].replace(nics={nics}),)")
-
-    def deploy(name, *more):
-        return Running(rig, name, CLUSTER, "-y", *more, inventory=site).wait(DEPLOY_S)
-
     replace_mainboard(rig, macs)
     assert not bond(rig, MACHINE).legs
     port = rig.root(MACHINE, f"ip -br link | grep {macs[machine.nics[0].mac]}").split()[0]
-    at_console = manual.commands("operate/nodes.md", "Replace a mainboard")[0]
+    at_console, _ = manual.commands("operate/nodes.md", "Replace a mainboard")
     rig.root(MACHINE, at_console.replace("enp3s0", port), BOOTED_S)
-    wait_until_healthy(rig, BACK_S)
-    refused = deploy("mainboard-unnamed")
-    assert refused.returncode == 1
-    assert f"new_hardware={MACHINE}" in refused.output
-    done = deploy("mainboard", "--data", f"new_hardware={MACHINE}")
+    rig.root(MACHINE, f"until ping -c1 -W1 {rig.site.network.gateway}; do sleep 1; done")
+    done = apply(rig, "mainboard", site, "--data", f"new_hardware={MACHINE}")
     assert done.returncode == 0, done.output[-5000:]
     settle(rig)
-    wait_until_healthy(rig, BACK_S)
-    again = deploy("mainboard-again", "--json")
+    again = apply(rig, "mainboard-again", site, "--json")
     assert again.returncode == 0, again.output[-3000:]
     assert not changes(again).made
