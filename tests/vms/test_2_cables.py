@@ -85,9 +85,11 @@ def test_after_a_mac_conflict_the_machine_is_reachable_again(rig: Rig) -> None:
         assert pinging.stop().lost == 0
 
 
-def test_lldp_shows_the_switch_port_of_each_leg(rig: Rig) -> None:
+def test_lldp_shows_the_switch_port_of_each_leg(rig: Rig, monkeypatch) -> None:
     """A real lldpd on the machine, and Open vSwitch's LLDP on the ports."""
     switch, machine = vms(rig).switch, vms(rig).machine(MACHINE)
+    for name, value in rig.environment.items():  # the inventory reads them
+        monkeypatch.setenv(name, value)
     switch.announce(machine)
     rig.root(MACHINE, "systemctl start lldpd")
     wanted = dict(zip(machine.leg_macs, machine.taps, strict=True))
