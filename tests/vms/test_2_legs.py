@@ -98,17 +98,17 @@ def test_a_switch_without_lacp_is_reported(rig: Rig) -> None:
 @pytest.mark.long
 def test_a_flapping_leg_is_not_used(rig: Rig) -> None:
     with Pinging(rig, rig.address(MACHINE)) as pinging:
-        for _ in range(5):
+        for _ in range(10):  # the report calls fewer failures normal
             vms(rig).cut_leg(MACHINE, 3)
             time.sleep(1)
             vms(rig).heal_leg(MACHINE, 3)
             time.sleep(1)
         settle(rig)
         lost = pinging.stop()
-    print(f"a leg flaps five times in ten seconds: {lost}")
+    print(f"a leg flaps ten times in twenty seconds: {lost}")
     assert lost.longest_s < 5
     rc, said = report_of(rig)
-    assert rc == 0
+    assert (rc, "loose contact" in said) == (2, True), said
     assert "has lost its link" in said, said
 
 
