@@ -4,6 +4,7 @@ LLDP."""
 from __future__ import annotations
 
 import socket
+import subprocess
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -73,12 +74,16 @@ def test_after_a_mac_conflict_the_machine_is_reachable_again(rig: Rig) -> None:
     mine = rig.root(MACHINE, "cat /sys/class/net/bond0/address").strip()
     with Pinging(rig, rig.address(MACHINE)) as pinging:
         with another_with(rig, mine) as speak:
-            for _ in range(20):
+            # Open vSwitch does not learn from each frame, so this goes on until a ping is lost.
+            ping = ["ping", "-c1", "-W1", rig.address(MACHINE)]
+            for _ in range(600):
                 speak()
+                if subprocess.run(rig.lab.nsenter(ping), capture_output=True).returncode:
+                    break
                 time.sleep(0.1)
         time.sleep(10)
         lost = pinging.stop()
-    print(f"another machine had its MAC address for 2 s: {lost}")
+    print(f"another machine had its MAC address: {lost}")
     assert lost.lost > 0, "the switch never believed it"
     with Pinging(rig, rig.address(MACHINE)) as pinging:
         time.sleep(5)
