@@ -209,12 +209,13 @@ class Survey:
         return "foreign" if self.remains else "none"
 
     def traits(self, address: str) -> Traits:
+        major = self.os_version.split(".")[0]  # the preflight asks also on another system
         return Traits(
             container=self.is_container,
             sys_resource=bool(self.capabilities >> CAP_SYS_RESOURCE & 1),
             cgroup2=self.cgroup == "cgroup2fs",
             swap_on=bool(self.swap) and self.is_container,
-            debian=int(self.os_version.split(".")[0] or 0),
+            debian=int(major) if major.isdecimal() else 0,
             interface=self.addresses.get(address, "eth0"),
             cores=self.cores,
             memory_gib=self.memory / 2**20,
