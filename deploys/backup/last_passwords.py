@@ -11,6 +11,7 @@ from pyinfra import inventory, logger
 
 from deploys.backup import credentials
 from deploys.backup.documents import CLUSTER_FOLDER, VOLUMES_FOLDER
+from deploys.backup.names import ENVIRONMENT
 from deploys.backup.programs import Failure
 from homelab.site.model import Site
 from operations import controller, quiet
@@ -18,8 +19,8 @@ from operations import controller, quiet
 
 def read_copy(machine: str) -> str:
     """The machine's restic.env; "" if it has none."""
-    copy = f"{CLUSTER_FOLDER}/restic.env"
-    return quiet.read_quietly(inventory.get_host(machine), f"[ ! -e {copy} ] || cat {copy}")
+    command = f"[ ! -e {ENVIRONMENT} ] || cat {ENVIRONMENT}"
+    return quiet.read_quietly(inventory.get_host(machine), command)
 
 
 def keep(site: Site, machines: Iterable[str]) -> None:

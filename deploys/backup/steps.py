@@ -18,6 +18,7 @@ from deploys.backup import (
     timers,
 )
 from deploys.backup.last_passwords import read_copy
+from deploys.backup.names import ENVIRONMENT
 from deploys.backup.programs import Failure
 from homelab.documents.document import Layer
 from homelab.site import derived
@@ -35,7 +36,7 @@ def read_environment(site: Site) -> str:
 
     A control plane that does not answer ends the run: a second password would open no backup.
     """
-    file, copy = credentials.password_file(site), f"{documents.CLUSTER_FOLDER}/restic.env"
+    file, copy = credentials.password_file(site), ENVIRONMENT
     needed = credentials.needed(site.backup)
     with _refusing():
         text = credentials.read_file(file)
