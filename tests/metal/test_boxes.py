@@ -7,6 +7,7 @@ import pytest
 from homelab.site import load_site
 from homelab_tools.lab.plan import GATEWAY
 from homelab_tools.lab.shell import run
+from tests.e2e.support import slow_clock
 from tests.metal import cluster
 from tests.metal.rack import DHCP, PORT, end
 
@@ -151,7 +152,8 @@ def test_the_deploy_follows(rack, boxes):
 
 @pytest.mark.usefixtures("boxes")
 def test_drift_is_clean(rack):
-    settled = time.monotonic() + 600  # at first, an emulated API server answers too slowly
+    # At first, an emulated API server answers too slowly.
+    settled = time.monotonic() + 600 * slow_clock.FACTOR
     while (drift := end(rack.homelab("drift")))[0] and time.monotonic() < settled:
         time.sleep(20)
     assert drift[0] == 0, drift[1]
