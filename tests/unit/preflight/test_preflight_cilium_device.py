@@ -40,3 +40,38 @@ def test_a_member_whose_address_moves_gets_a_warning(change, port):
     assert found(site, new) == found(rack(), member) == []
     (problem,) = found(site, member)
     assert (problem.value, problem.fatal) == (f"its address moves from bond0 to {port}", False)
+
+
+def on_a_foreign_bridge(**kubernetes):
+    site = rack().replace(
+        machines=(OWN.replace(network="foreign"), *rack().machines[1:]),
+        kubernetes=rack().kubernetes.replace(**kubernetes),
+    )
+    return site, replace(sound(site)[OWN.name], addresses={OWN.address: "br7"}, bridges=("br7",))
+
+
+@pytest.mark.parametrize(
+    ("devices", "warned"),
+    [
+        (["bond0"], True),
+        (["br"], True),
+        (["!br7", "br+"], True),
+        (["br+", "!br7"], False),
+        ("bond0 br7", False),
+        ("bond0,br7", False),
+    ],
+)
+def test_the_owners_list_must_select_the_interface(devices, warned):
+    problems = found(*on_a_foreign_bridge(cilium_values={"devices": devices}))
+    assert [('"br7"' in one.fix, one.fatal) for one in problems] == [(True, False)] * warned
+
+
+def test_beside_kube_proxy_only_some_features_need_a_device():
+    assert not found(*on_a_foreign_bridge(kube_proxy=True))
+    assert found(*on_a_foreign_bridge(kube_proxy=True, wireguard=True))
+
+
+def test_a_member_keeps_kube_proxy_until_its_bridge_is_listed():
+    site, survey = on_a_foreign_bridge()
+    (problem,) = found(site, replace(survey, claim=MEMBER, kube_proxy=True))
+    assert problem.fatal
