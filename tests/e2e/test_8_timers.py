@@ -171,7 +171,7 @@ def test_drift_reports_a_failed_job_and_a_lost_right(rig: Rig, declared: str) ->
 
 @pytest.mark.usefixtures("declared")
 def test_without_the_setting_nothing_is_left(rig: Rig) -> None:
-    done = deploy(rig, "timers-gone", "--data", "disable=updates")
+    done = deploy(rig, "timers-gone", "--data", "disable=notify,updates")
     assert done.returncode == 0, done.output[-3000:]
     find = "find /etc /usr/local/lib/homelab /var/lib/homelab -path '*homelab*updates*'"
     for name in rig.nodes:
