@@ -9,9 +9,9 @@ CTR = "ctr -n k8s.io images"
 # Names of two images. A worker has the first one from the bundle, but never runs it.
 NAMED = f"moved=$({CTR} ls -q | grep /kube-scheduler:); pause=$({CTR} ls -q | grep /pause:); "
 # The scheduler runs from an image with the same name and program, but another digest. Then the name
-# is moved back.
+# is moved back. Without --local, ctr may close its output before it has written all of it.
 REBUILT = f"""{NAMED} {CTR} tag $moved drift.invalid/kept:1 >/dev/null
-mkdir /root/i; cd /root/i; {CTR} export - $moved | tar -x; rm index.json oci-layout
+mkdir /root/i; cd /root/i; {CTR} export --local - $moved | tar -x; rm index.json oci-layout
 sed -i '1s/{{/{{"author":"drift",/' $(grep -o 'blobs[^"]*' manifest.json | head -1)
 tar -c * | {CTR} import - >/dev/null; cd /; rm -r /root/i
 crictl rm -f $(crictl ps -q --name '^kube-scheduler$') >/dev/null

@@ -125,8 +125,9 @@ BALANCER = (
         "cp3",
         "systemctl stop haproxy",
         "systemctl start haproxy",
-        "haproxy.unit/cp3",
-        beside=("read.fact", "balancer.backend", "vip.none"),
+        "haproxy.unit/cp3/haproxy.service",
+        # haproxy.unit: homelab-idle.socket is PartOf the service, so systemd stops it too.
+        beside=("haproxy.unit", "read.fact", "balancer.backend", "vip.none"),
         patience=30,
     ),
     make_drift(
