@@ -122,9 +122,17 @@ fi
 # Each API server counts its own requests since its start. Prometheus sorts the labels by name.
 old=$(sed -n 's#^ *image: .*/kube-apiserver:v1\.\([0-9]*\)\..*#\1#p' \
 	/etc/kubernetes/manifests/kube-apiserver.yaml 2>/dev/null)
+read_metrics() {
+	for _ in $(seq 10); do
+		metrics=$(kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://127.0.0.1:6443 \
+			--tls-server-name=kubernetes --request-timeout=20s get --raw /metrics 2>&1) && return
+		# An API server that is starting forbids this until it has read the RBAC rules.
+		case $metrics in *'(Forbidden)'*) sleep 1 ;; *) break ;; esac
+	done
+	return 1
+}
 if [ "${old:-99}" -lt "${minor:-0}" ]; then
-	if metrics=$(kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://127.0.0.1:6443 \
-		--tls-server-name=kubernetes --request-timeout=20s get --raw /metrics 2>&1); then
+	if read_metrics; then
 		echo "$metrics" | sed -n 's#^apiserver_requested_deprecated_apis{group="\(.*\)",'\
 'removed_release="1\.\([0-9]*\)",resource="\(.*\)",subresource=".*",version="\(.*\)"} 1$#\2 \1/\4 \3#p' |
 			while read -r removed api; do [ "$removed" -gt "$minor" ] || echo "@dropped $api"; done

@@ -75,3 +75,15 @@ def test_no_answer_counts_only_if_the_api_server_runs(machine: Machine, listens:
         "Run the same command again when it is ready."
     )
     assert found == [said] * listens
+
+
+@pytest.mark.parametrize(("times", "said"), [(3, "API in use: networking"), (99, "(Forbidden)")])
+def test_an_api_server_that_is_starting_is_asked_again(machine, times, said):
+    machine.program("sleep", "#!/bin/sh\n")
+    answer = f"""echo >>/run/calls
+if [ $(wc -l </run/calls) -le {times} ]; then
+    echo 'Error from server (Forbidden): forbidden: User "kubernetes-admin"' >&2; exit 1
+fi
+cat <<'END'
+{METRICS}END"""
+    assert said in refused(machine, "1.37.2", answer)[0]
