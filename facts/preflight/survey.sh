@@ -136,7 +136,7 @@ if [ "${old:-99}" -lt "${minor:-0}" ]; then
 		echo "$metrics" | sed -n 's#^apiserver_requested_deprecated_apis{group="\(.*\)",'\
 'removed_release="1\.\([0-9]*\)",resource="\(.*\)",subresource=".*",version="\(.*\)"} 1$#\2 \1/\4 \3#p' |
 			while read -r removed api; do [ "$removed" -gt "$minor" ] || echo "@dropped $api"; done
-	else
+	elif [ -n "$(ss -Hltn 'sport = :6443')" ]; then # a killed upgrade's rollback stops it
 		echo "@no-metrics $(echo "$metrics" | tail -n 1)"
 	fi
 fi

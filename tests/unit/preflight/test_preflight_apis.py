@@ -40,6 +40,7 @@ def refused(
     image = "    image: registry.k8s.io/kube-apiserver:v1.36.4\n"
     machine.write("/etc/kubernetes/manifests/kube-apiserver.yaml", image)
     machine.program("kubectl", f"#!/bin/sh\n{answer}\n")
+    machine.program("ss", "#!/bin/sh\n[ -e /run/stopped ] || echo 'LISTEN 0 4096 *:6443 *:*'\n")
     site = declared(wanted)
     found = parse(machine.does(script("", int(wanted.split(".")[1]))).splitlines())
     surveys = {name: replace(sound(site)[name], claim=MEMBER, encrypts="5") for name in PLANES}
@@ -87,3 +88,7 @@ fi
 cat <<'END'
 {METRICS}END"""
     assert said in refused(machine, "1.37.2", answer)[0]
+
+
+def test_an_api_server_that_stops_during_the_survey_needs_no_answer(machine):
+    assert refused(machine, "1.37.2", f"echo '{REFUSED}' >&2; : >/run/stopped; exit 1") == []
