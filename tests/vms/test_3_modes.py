@@ -12,7 +12,7 @@ from homelab_tools.lab.plan import GATEWAY, LEGS
 from tests.e2e.support.report import Report
 from tests.e2e.support.rig import Rig
 from tests.e2e.support.waiting import Condition, wait_for
-from tests.vms.bond import Lost, Pinging, bond_problem
+from tests.vms.bond import Lost, Pinging, bond, bond_problem
 from tests.vms.twin import MACHINE, change_mode, mode_of, settle, site_with_bond, vms
 
 # the duration of the fault if the mode does not detect a silent leg, and keeps losing packets
@@ -93,17 +93,24 @@ def a_leg_is_cut(rig: Rig, leg: int) -> Lost:
 
 def a_leg_is_silent(rig: Rig, mode: Mode) -> tuple[Lost, float | None]:
     """The lost packets, and the seconds until the machine stopped using the leg (None: never)."""
-    noticed = None
+    noticed, leg = None, leg_in_use(rig)
     with Pinging(rig, rig.address(MACHINE)) as pinging:
-        began = vms(rig).silence_leg(MACHINE, 1)
+        began = vms(rig).silence_leg(MACHINE, leg)
         if mode.notices_s is None:
             time.sleep(HOLD_S)
         else:
             wait_for([Condition("it is left out", lambda: _left_out(rig))], mode.notices_s)
             noticed = time.monotonic() - began
-        vms(rig).heal_leg(MACHINE, 1)
+        vms(rig).heal_leg(MACHINE, leg)
         settle(rig)
         return pinging.stop(), noticed
+
+
+def leg_in_use(rig):
+    """The active leg in the modes that have one, because a silent backup leg loses nothing."""
+    found, macs = bond(rig, MACHINE), vms(rig).machine(MACHINE).leg_macs
+    active = [leg.permanent_mac for leg in found.legs if leg.name == found.active_leg]
+    return 1 + macs.index(active[0]) if active else 1
 
 
 def loss_figures(lost: Lost) -> dict[str, float]:

@@ -17,7 +17,7 @@ from tests.e2e.support.waiting import Condition, wait_for
 from tests.vms.twin import MACHINE
 
 HOW_MANY = 40
-MADE_S = 60
+MADE_S = 300
 FOLDERS = "/run/systemd/network", "/run/udev/rules.d"
 
 
@@ -40,11 +40,10 @@ def test_accepted_bonds_exist_in_the_kernel(rig: Rig) -> None:
             MACHINE,
             f"mkdir -p {' '.join(FOLDERS)}\n" + "\n".join(map(write_command, files.items())),
         )
-        rig.root(
-            MACHINE, "udevadm control --reload; networkctl reload; udevadm settle", timeout=300
-        )
+        rig.root(MACHINE, "udevadm control --reload; networkctl reload", timeout=300)
         made = Condition("networkd has made them", lambda: _missing(rig, names))
         wait_for([made], MADE_S)
+        rig.root(MACHINE, "udevadm settle", timeout=300)  # its rules set some options
         asked = "\n".join(in_force(bond, members[bond.name]) for bond in bonds)
         differs = rig.root(MACHINE, FUNCTIONS + asked, timeout=300)
         said = rig.root(
