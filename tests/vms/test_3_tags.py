@@ -53,6 +53,17 @@ def test_and_back_to_the_plain_bond(rig: Rig) -> None:
     assert kinds(rig) == {}
 
 
+def test_onto_a_bridge_without_a_vlan_and_back(rig):
+    """The bridge's port is the bond, which stays and must get the address back."""
+    for site, holder in (site_with_network(rig, "br", "bridge='br0'"), "br0"), (INVENTORY, "bond0"):
+        run = apply(rig, f"on-{holder}", site)
+        assert run.returncode == 0, run.output[-3000:]
+        settle(rig)
+        holders = rig.root(MACHINE, f"ip -4 -br addr show to {rig.address(MACHINE)}")
+        assert [line.split()[0] for line in holders.splitlines()] == [holder]
+    assert kinds(rig) == {}
+
+
 def follow(rig: Rig, name: str, site: object, vlan: str, gateway: str) -> Run:
     """Runs the deploy. The router's port at the switch changes as soon as the machine uses the
     VLAN."""

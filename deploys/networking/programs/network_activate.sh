@@ -27,7 +27,11 @@ old_names=$(sed -n 's/^Name=//p' "$etc"/network/0?-homelab-*.netdev 2>/dev/null 
 sweep network "$etc/network" $declared
 mkdir -p /run/homelab
 for name in $old_names; do
-	case " $names " in *" $name "*) ;; *) ip link delete "$name" 2>/dev/null || : ;; esac
+	case " $names " in *" $name "*) continue ;; esac
+	# networkd 252 tries to attach the ports to their deleted master again, and marks them as failed.
+	# After that a reload does not configure them, but a restart does.
+	if [ -e "$sys/$name/bridge" ] || [ -e "$sys/$name/bonding" ]; then deleted=1; fi
+	ip link delete "$name" 2>/dev/null || :
 done
 udevadm control --reload
 take_over "$etc/network" "$names"

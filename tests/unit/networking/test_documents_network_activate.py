@@ -242,6 +242,19 @@ def test_a_removed_interface_is_deleted(box: Box) -> None:
     assert "ip link delete br0" in box.calls
 
 
+@pytest.mark.parametrize(
+    ("declared", "folder", "call"),
+    [({"bridge": "br0"}, "br0/bridge", RESTART), ({"vlan": 20}, "bond0.20", RELOAD)],
+)
+def test_networkd_restarts_if_a_removed_interface_had_ports(box, declared, folder, call):
+    plain = box.site
+    box.site = plain.replace(network=plain.network.replace(**declared))
+    box.activate()
+    (box.root / "sys/class/net" / folder).mkdir(parents=True)
+    box.site = plain
+    assert box.activate() == [call]
+
+
 def test_an_offload_that_was_changed_by_hand_is_named() -> None:
     """By the real ethtool, on a port of the kernel's own."""
     tool("ethtool")
