@@ -197,6 +197,8 @@ BALANCER = (
         "ip addr add 10.77.0.10/32 dev lo",
         PRINTED,
         "vip.elsewhere/w1",
+        # Its kubelet cannot ask the API who may read /configz, once the cached answer has expired.
+        beside=("read.fact",),
         kind="undeclared",
     ),
 )
