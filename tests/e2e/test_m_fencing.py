@@ -19,6 +19,12 @@ pytestmark = pytest.mark.long
 GOAL_S = 40
 
 
+def await_end_of_pause(rig, plugs):
+    """Fencing pauses after planned work, such as a control plane's checks after its boot."""
+    site = rig.declared(plugs.inventory)
+    time.sleep(documents.settings(site, site.machines[0]).quiet_s)
+
+
 @pytest.fixture(scope="module")
 def writer(rig, healthy):
     with fencing.writer(rig) as writer:
@@ -41,8 +47,7 @@ def plugs(rig, writer):
             assert homelab(rig, *words, inventory=plugs.inventory).returncode in (0, 2)
             assert plug.changes == [False, True]
         assert plugs.state().verified.keys() == plugs.of.keys()
-        site = rig.declared(plugs.inventory)
-        time.sleep(documents.settings(site, site.machines[0]).quiet_s)
+        await_end_of_pause(rig, plugs)
         yield plugs
 
 
@@ -143,8 +148,7 @@ def test_drift_and_a_second_deploy_find_nothing(rig, plugs):
     assert [one["id"] for one in found if "fenc" in one["id"]] == []
     again = deploy(rig, "fencing-again", "--json", inventory=plugs.inventory)
     assert (again.returncode, without_gates(changes(again).made)) == (0, set())
-    site = rig.declared(plugs.inventory)
-    time.sleep(documents.settings(site, site.machines[0]).quiet_s)
+    await_end_of_pause(rig, plugs)
 
 
 def test_the_control_plane_that_is_fencing_dies(rig, writer, plugs, measure):
@@ -168,11 +172,13 @@ def test_the_control_plane_that_is_fencing_dies(rig, writer, plugs, measure):
 
 
 def test_nothing_is_fenced_with_busy_cores_and_packet_loss(rig, writer, plugs, request):
+    await_end_of_pause(rig, plugs)
     plugs.arm()
     before = {name: [*plug.changes] for name, plug in plugs.of.items()}
     with busy_cores(), packet_loss(rig):
         time.sleep(request.config.getoption("--minutes") * 60)
     wait_until_healthy(rig)
+    until("the idle client is connected again", writer.cluster.nodes, 30)
     assert {name: plug.changes for name, plug in plugs.of.items()} == before
     assert (plugs.state().recent, writer.tainted()) == ((), [])
     writer.assert_whole()
