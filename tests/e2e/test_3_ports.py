@@ -6,6 +6,7 @@ from __future__ import annotations
 import pytest
 
 from homelab.site import derived
+from homelab.site.ports import node_ports_on_wire
 from homelab_tools.router import open_to_world
 from tests.e2e.support import balancers, scanning, workload
 from tests.e2e.support.cluster import Cluster
@@ -20,7 +21,10 @@ NOT_ON_THE_VIP = ("etcd", 4240)
 def test_open_ports_from_the_internet_match_the_table(rig: Rig) -> None:
     with scanning.outside(rig) as there:
         found = scan([*there, *scan_command(everywhere(rig))])
-    assert not differences(rig, found, scanning.OUTSIDE)
+    # With separate balancers, Cilium answers ahead of the firewall: docs/operate/security.md
+    exposed = rig.nodes if node_ports_on_wire(rig.site) else []
+    expected = {name: Difference((rig.site.ingress.http_node_port,), ()) for name in exposed}
+    assert differences(rig, found, scanning.OUTSIDE) == expected
 
 
 @pytest.mark.long
