@@ -29,7 +29,7 @@ def test_a_package_upgrade_causes_no_drift(rig: Rig, machine: str) -> None:
     )
     names = installed.split()
     assert "openssh-server" in names
-    rig.root(machine, f"set -- {' '.join(names)}\n{REPACK}")
+    rig.root(machine, f"set -- {' '.join(names)}\n{REPACK}", timeout=300)
     versions = rig.root(machine, f"dpkg-query -W -f '${{Version}}\n' {' '.join(names)}").split()
     assert all(version.endswith("+homelab1") for version in versions), versions
     wait_until_healthy(rig)
