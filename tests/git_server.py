@@ -52,7 +52,8 @@ def serving(tar, address):
         # Newer versions refuse a client for a while after failed logins.
         if b"PerSourcePenalties".lower() in Path(top, "usr/sbin/sshd").read_bytes():
             sshd += " -o PerSourcePenalties=no"
-        with subprocess.Popen(["chroot", top, *sshd.split()]) as daemon:
+        argv = ["setpriv", "--pdeathsig=KILL", "chroot", top, *sshd.split()]
+        with subprocess.Popen(argv) as daemon:
             try:
                 log = Path(top, "log")
                 while not log.exists() or "Server listening" not in log.read_text():

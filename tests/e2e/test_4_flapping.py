@@ -94,7 +94,7 @@ def flap(rig: Rig, minutes: float, name: str) -> dict[str, float]:
 def busy_cores() -> Iterator[None]:
     """Runs one busy loop for each core of the host, with normal priority."""
     loops = [
-        subprocess.Popen([sys.executable, "-c", "while True: pass"])
+        subprocess.Popen(["setpriv", "--pdeathsig=KILL", sys.executable, "-c", "while True: pass"])
         for _ in range(os.cpu_count() or 1)
     ]
     try:

@@ -58,7 +58,8 @@ def serving(folder: Path, bundle: Path) -> Iterator[Repository]:
     subprocess.run(["git", "init", "--quiet", "-b", "main", repository.folder], check=True)
     repository.commit("begin")
     serve = ("daemon", "--export-all", f"--base-path={folder}", f"--listen={plan.GATEWAY}")
-    with subprocess.Popen(["git", *serve, f"--port={PORT}"]) as daemon:
+    git = ("setpriv", "--pdeathsig=TERM", "git")  # git passes TERM on to git-daemon, its child
+    with subprocess.Popen([*git, *serve, f"--port={PORT}"]) as daemon:
         try:
             yield repository
         finally:
