@@ -42,7 +42,10 @@ cd {FOLDER}
 pkill kubectl-oidc_lo || :  # of an attempt that failed; procfs has 15 characters of a name
 rm -rf {CACHE} said
 {ASK} auth whoami -o json >who 2>said &
-until grep -qs http://localhost:8000 said; do sleep 0.2; done
+until grep -qs http://localhost:8000 said; do
+  sleep 0.2
+  kill -0 $! || {{ cat said >&2; exit 1; }}
+done
 export PASSWORD={shlex.quote(PASSWORD)}
 python3 browser.py http://localhost:8000 home.crt ann >page || {{ kill $!; exit 1; }}
 wait $! || {{ cat said >&2; exit 1; }}
@@ -69,6 +72,7 @@ def friend(rig: Rig, platform: Platform) -> Iterator[str]:
         done = deploy(rig, "login", inventory=inventory)
         assert done.returncode == 0, done.output[-3000:]
         again = deploy(rig, "login-again", "--json", inventory=inventory)
+        assert again.returncode == 0, again.output[-3000:]
         assert not changes(again).made
 
         machine = rig.control_planes[0]

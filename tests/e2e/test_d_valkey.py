@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.e2e.support.platform import Platform, install
+from tests.e2e.support.platform import INGRESS_AND_METRICS, Platform, install
 from tests.e2e.support.rig import Rig
 from tests.e2e.support.waiting import Condition, wait_for
 
@@ -34,7 +34,7 @@ PATIENCE_S = 300
 
 @pytest.fixture(scope="module", autouse=True)
 def valkey(rig: Rig, platform: Platform) -> Iterator[None]:
-    install(platform)
+    install(platform, without=INGRESS_AND_METRICS)
     platform.write_secret("valkey", "password", password="mellon")
     with platform.application("valkey"):
         get = "-n valkey get pod valkey-0 -o jsonpath={.spec.containers[0].image}"
