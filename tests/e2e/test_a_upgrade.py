@@ -169,7 +169,7 @@ def test_an_upgrade_under_load(rig: Rig, report: Report, newer: str) -> None:
 
     def upgrade(rig: Rig, victim: str) -> float:
         began = time.monotonic()
-        done = deploy(rig, "upgrade", inventory=site)
+        done = Running(rig, "upgrade", CLUSTER, "-y", inventory=site).wait(600 * len(old))
         assert done.returncode == 0, done.output[-3000:]
         return began
 

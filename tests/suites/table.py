@@ -346,7 +346,7 @@ _ALL = (
         _BOND, "5_cluster", "6_drift"),
     _vm("vm-clock", "a cluster whose clock is set 400 days ahead; needs KVM",
         _BOND, "5_cluster::one_command_makes_the_cluster", "7_clock"),
-    _cluster("vm-faults", "three VMs: the VIP holder dies, freezes, or loses two legs",
+    _cluster("vm-faults", "three VMs: the VIP holder dies, freezes, or loses two legs; needs KVM",
              *_faults("nothing", "vip-holder-off", "vip-holder-frozen", "two-legs-cut"),
              options=(*LONG, BRIDGE, "--provider=libvirt"), code=(*DEPLOY, "tests/e2e/conftest.py"),
              HOMELAB_BALANCERS="machines", HOMELAB_CONTROL_PLANES="1", HOMELAB_WORKERS="2"),
