@@ -150,5 +150,5 @@ def test_the_names_of_merged_suites_run_each_successor_once(monkeypatch):
     ran = []
     monkeypatch.setattr(command, "run_all", lambda runs, folder: ran.extend(runs))
     command.main([*MERGED, "-x"])
-    expected = ("faults", "drift-cluster", "drift-nodes", "flapping")
+    expected = ("faults", "drift-cluster", "drift-nodes", "patch", "flapping")
     assert ran == [(SUITES[name], ["-x"]) for name in expected]
