@@ -40,20 +40,36 @@ RESTART_S = 60
 
 
 def leave_script(
-    address: str, others: Sequence[str], patience_s: int = 0, *, keep_vip: bool = False
+    address: str,
+    others: Sequence[str],
+    patience_s: int = 0,
+    *,
+    keep_vip: bool = False,
+    keep_leadership: bool = False,
 ) -> str:
     """Shell that hands over leadership and VIP, if all other etcd members are healthy and vote.
 
     It checks every member on etcd's list, also those that this run does not know. This machine's
     own member may be unhealthy: then the interruption costs no vote, and may repair the member.
     For ``patience_s`` it asks again before it refuses. ``keep_vip``: as for :func:`stop_serving`.
+    ``keep_leadership`` is for a step that leaves etcd running, or uses :func:`move_leader` itself.
     """
-    everybody, own = [address, *others], etcdctl([address])
-    leave = _fragment(
-        "leave", patience_s=patience_s, all_sound=all_sound(everybody, [address]), own=own,
-        is_leader=is_leader(own), next_leader=next_leader(etcdctl(everybody), address),
-    )  # fmt: skip
-    return step_script(leave, *stop_serving(keep_vip=keep_vip))
+    healthy = all_sound([address, *others], [address])
+    return step_script(
+        _fragment("leave", patience_s=patience_s, all_sound=healthy),
+        *([] if keep_leadership else [move_leader(address, others)]),
+        *stop_serving(keep_vip=keep_vip),
+    )
+
+
+def move_leader(address: str, others: Sequence[str] = ()) -> str:
+    """Shell that makes another voter etcd's leader, if this member is the leader.
+
+    etcd drops the writes that arrive during the transfer, and their clients may wait for a
+    time-out: ``stepLeader`` in https://github.com/etcd-io/raft/blob/v3.6.0/raft.go
+    """
+    own, successor = etcdctl([address]), next_leader(etcdctl([address, *others]), address)
+    return _fragment("move_leader", own=own, is_leader=is_leader(own), next_leader=successor)
 
 
 def stop_serving(*, keep_vip: bool = False) -> list[str]:
@@ -81,10 +97,13 @@ def serve_again() -> list[str]:
 
 @operation()
 def give_leadership_away(
-    address: str, others: Sequence[str], keep_vip: bool = False
+    address: str, others: Sequence[str], keep_vip: bool = False, keep_leadership: bool = False
 ) -> Generator[StringCommand, None, None]:
     """Hand over VIP and leadership before a disruptive step; :func:`come_back` follows the step."""
-    yield StringCommand(leave_script(address, others, PATIENCE_S, keep_vip=keep_vip))
+    script = leave_script(
+        address, others, PATIENCE_S, keep_vip=keep_vip, keep_leadership=keep_leadership
+    )
+    yield StringCommand(script)
 
 
 @operation()

@@ -9,6 +9,8 @@ leave() {
       "$reason. For details run: etcdctl endpoint health --cluster" >&2
     exit 1
   done
+}
+move_leader() {
   if ${IS_LEADER}; then
     next=$(${NEXT_LEADER})
     [ -z "$next" ] || ${OWN} move-leader "$next"

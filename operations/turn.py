@@ -36,6 +36,7 @@ def turn(
     cuts: bool = False,
     keep_vip: bool = False,
     downtime: Downtime | None = None,
+    keep_leadership: bool = False,
 ) -> Iterator[None]:
     """Hand over VIP and etcd's leadership before the caller's steps, and pass a gate after them.
 
@@ -47,6 +48,7 @@ def turn(
     ``undo``: shell that runs if the gate fails. ``cuts``: the pods stay, but lose their network.
     ``keep_vip``: HAProxy and the network go on, so only the API server's clients are handed over.
     ``downtime``: what the plan says about this turn.
+    ``keep_leadership``: etcd goes on, or the step that restarts it transfers the leadership.
     """
     site, is_member, balances = run.site, run.phase(machine) == "ours", is_balancer(run, machine)
     speaker = machine if machine in derived.control_planes(site) else run.anchor
@@ -69,12 +71,15 @@ def turn(
                 addresses=[plane.address for plane in run.joining],
                 members=[machine.address, *other_members(run, machine)],
             )
-        handed = ("clients and " if balances else "") if keep_vip else "VIP and "
+        handed = (["clients"] if balances else []) if keep_vip else ["VIP"]
+        handed += [] if keep_leadership else ["leadership"]
+        does = f"hands over {' and '.join(handed)}" if handed else "checks etcd's members"
         guard.give_leadership_away(
-            name=f"{title}: {machine.name} hands over {handed}leadership",
+            name=f"{title}: {machine.name} {does}",
             address=machine.address,
             others=other_members(run, machine),
             keep_vip=keep_vip,
+            keep_leadership=keep_leadership,
         )
     elif balances and not keep_vip and len(derived.balancers(site)) > 1:
         guard.step_aside(name=f"{title}: {machine.name} hands over the VIP")

@@ -14,8 +14,8 @@ from homelab.documents.text import dump_yaml, header
 from homelab.site import derived
 from homelab.site.model import Machine, Site
 from homelab.static_pods import FIND_STATIC_PODS
+from operations import guard, manifests
 from operations import kubeadm as kubeadm_operation
-from operations import manifests
 from operations.etcd import PKI, etcdctl
 from operations.kubeadm import CONFIG, RECORDED
 from operations.run import Run
@@ -134,6 +134,7 @@ def _configuration_script(run: Run, machine: Machine, files: list[str]) -> str:
         remember=manifests.remember_manifests(),
         keep=kept.keep_copies(),
         restart=restart,
+        move_leader=guard.move_leader(machine.address),
     )
     sign = kubeadm_operation.renew_serving_script(derived.cert_sans(run.site))
     return f"set -e\n{_MEMBER} || exit 0\n{etcd}{sign}\n{apply}"

@@ -55,6 +55,10 @@ def released(rig, tmp_path_factory):
         assert done.returncode == 0, done.stderr[-5000:]
         assert modes(rig, rig.nodes[0]) == ["644", "644"]  # so the release's code has run
         rig.root(rig.control_planes[0], "systemctl start homelab-backup", timeout=300)
+        # The release does this too, if both pods have started on one node.
+        rollout = "kubectl --kubeconfig=/etc/kubernetes/admin.conf -n kube-system rollout"
+        for verb in ("restart", "status"):
+            rig.root(rig.control_planes[0], f"{rollout} {verb} deployment/coredns", timeout=300)
         wait_until_healthy(rig)
         yield
 
@@ -113,7 +117,7 @@ def test_each_machine_has_one_turn(rig, update):
     made, _, _ = update
     assert {machine for step, machine in made if step.startswith("Rolling:")} == set(rig.nodes)
     assert {step for step, _ in made if "hands over" in step} <= {
-        f"Rolling: {name} hands over clients and leadership" for name in rig.control_planes
+        f"Rolling: {name} hands over clients" for name in rig.control_planes
     }
     loud = ("Network:", "Balancers: HAProxy", "Balancers: keepalived", "Runtime:")
     assert [step for step, _ in made if step.startswith(loud)] == []
@@ -124,7 +128,9 @@ def test_exactly_the_restarts_of_the_changelog_happen(rig, update):
     named = {(name, unit) for name in rig.nodes for unit in OF_NODES}
     named |= {(n, f"{one}-{n}/{one}") for n in rig.control_planes for one in OF_CONTROL_PLANES}
     hubble = {key for key in changed if key[1].startswith(OF_HUBBLE)}
-    assert changed - hubble == named
+    dns = {key for key in changed if key[1].startswith("coredns-")}
+    assert changed - hubble - dns == named
+    assert dns
     assert bool(hubble) == (rig.site.kubernetes.hubble and rig.site.kubernetes.hubble_ui)
 
 

@@ -60,7 +60,7 @@ def test_a_changed_setting_is_applied_to_one_control_plane_at_a_time(tmp_path: P
     ran = plans.plan("lab", tmp_path, answers.declared(before))
     assert ran.code == 0, ran.err
     rolled = [(step, hosts) for step, hosts in ran.changes if step.startswith("Rolling: ")]
-    steps = ("hands over clients and leadership", "control-plane", "takes clients again")
+    steps = ("hands over clients", "control-plane", "takes clients again")
     assert [hosts for _, hosts in rolled] == [[m] for m in ("cp1", "cp2", "cp3") for _ in steps]
     assert [step.split("cp1")[1].strip(", ") for step, _ in rolled[:3]] == list(steps)
     names = [entry["name"] for entry in ran.plan]

@@ -14,7 +14,7 @@ _site = _site.replace(machines=tuple(
 """
 
 
-def test_a_worker_keeps_the_vip_and_a_control_plane_has_only_its_leadership(tmp_path, monkeypatch):
+def test_a_worker_keeps_the_vip_and_a_control_plane_only_checks_etcd(tmp_path, monkeypatch):
     monkeypatch.setenv("HOMELAB_BALANCERS", "machines")
     file = tmp_path / "inventory.py"
     file.write_text(plans.FILES["lab"].read_text().replace("_of_environment()\n", ALSO_WORKERS))
@@ -33,7 +33,7 @@ def test_a_worker_keeps_the_vip_and_a_control_plane_has_only_its_leadership(tmp_
         *(
             f"Rolling: cp{number}{step}"
             for number in (1, 2, 3)
-            for step in (" hands over leadership", ", kubelet")
+            for step in (" checks etcd's members", ", kubelet")
         ),
         "Rolling: w1, kubelet",
         "Rolling: w2, kubelet",

@@ -70,7 +70,7 @@ def test_a_learner_is_removed_only_for_the_turn_of_a_control_plane(tmp_path, cha
     assert ran.code == 0, ran.err
     for_the_turn = [
         ("Rolling: cp1 removes etcd's learner of an earlier run, if any", ["cp1"]),
-        ("Rolling: cp1 hands over clients and leadership", ["cp1"]),
+        ("Rolling: cp1 hands over clients", ["cp1"]),
     ]
     assert [one for one in ran.changes if re.search("learner|hands over", one[0])] == [
         *for_the_turn * (changed == "cp1"),

@@ -100,7 +100,7 @@ def beside_firewall(steps):
 def test_from_3d8a122b_flags_and_reservations_take_one_turn_of_each_machine(tmp_path, released):
     ran = plan(tmp_path, *released)
     steps = [entry["name"] for entry in ran.plan if entry["name"].startswith("Rolling: ")]
-    plane = (" hands over clients and leadership", ", kubelet", ", control-plane",
+    plane = (" hands over clients", ", kubelet", ", control-plane",
              " takes clients again", ", health check")  # fmt: skip
     worker = (", kubelet", ", worker", ", health check")
     # The worker is last, because it reads its settings from what the control planes have uploaded.

@@ -22,7 +22,8 @@ def _lab(name: str, about: str, *tests: str, options: tuple[str, ...] = LONG) ->
 _ALL = (
     _lab("deploy", "deploy and second run, drift, wrong inventories",
          "2_again::the_plan_of_a_second_run_is_empty",
-         "2_again::a_second_run_changes_and_restarts_nothing", "3_cluster",
+         "2_again::a_second_run_changes_and_restarts_nothing",
+         "2_again::a_changed_control_plane_is_restarted_one_machine_at_a_time", "3_cluster",
          *_drifts(*_SAMPLE), "8_old_inventory", options=(*LONG, "--wheel")),
     _lab("faults", "five runs of the six main faults, and of none",
          *_faults("nothing", *MAIN), options=("--all", "--repeats=5")),

@@ -3,7 +3,7 @@
 # requests to the API come first, because a changed etcd stops this machine's API server for a moment.
 # prepare_kubelet and return_kubelet: replace_etcd.sh
 : "${config?}" "${recorded?}" "${addons?}" "${remember?}" "${keep?}" "${restart?}"
-: "${kubectl?}" "${seconds?}"
+: "${kubectl?}" "${seconds?}" "${move_leader?}"
 
 # Waits for the addon's new pods. A node whose kube-proxy restarts does not learn where CoreDNS runs.
 # After a restart of the controller manager, no node learns it until the old lease has expired.
@@ -18,6 +18,13 @@ roll_addon() { # NAME WORKLOAD
 read_generation() {
 	$kubectl -n kube-system get "$1" --ignore-not-found -o 'jsonpath={.metadata.generation}'
 }
+# kubeadm's dry run writes the manifest into this folder: GetDryRunDir in cmd/kubeadm/app/constants.
+etcd_is_unchanged() (
+	folder=$(mktemp -d) || exit
+	trap 'rm -rf "$folder"' EXIT
+	KUBEADM_INIT_DRYRUN_DIR=$folder kubeadm init phase etcd local --dry-run --config "$config" >/dev/null &&
+		cmp -s "$folder/etcd.yaml" /etc/kubernetes/manifests/etcd.yaml
+)
 
 eval "$remember"
 kubeadm init phase upload-config all --config "$recorded" >/dev/null
@@ -27,6 +34,7 @@ for addon in $addons; do
 	*) roll_addon "$addon" "daemonset/$addon" ;;
 	esac
 done
+etcd_is_unchanged || eval "$move_leader"
 kubeadm init phase control-plane all --config "$config" >/dev/null
 kubeadm init phase etcd local --config "$config" >/dev/null
 prepare_kubelet

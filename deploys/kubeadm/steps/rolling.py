@@ -35,13 +35,17 @@ def roll_machine(run: Run, machine: Machine) -> None:
     """Apply the changed layers of one machine. Its pods keep running, or move away if a new
     runtime would end them."""
     changed, is_old = _changed_layers(run, machine), _has_old_runtime(run, machine)
+    names = {item.name for item in changed}
     if is_old and version.ends_pods(run.site, run.surveys[machine.name]):
         its_turn = turn(run, machine, "CRI-O", evict=True, downtime=CRI_O)
     else:
-        downtime = CONTROL_PLANE if "control-plane" in (one.name for one in changed) else KUBELET
-        its_turn = turn(run, machine, "Rolling", keep_vip=True, downtime=downtime)
+        its_turn = turn(
+            run, machine, "Rolling", keep_vip=True,
+            downtime=CONTROL_PLANE if "control-plane" in names else KUBELET,
+            keep_leadership=not is_old and "runtime" not in names,  # a broken runtime may end etcd
+        )  # fmt: skip
     with its_turn:
-        if is_old and "runtime" not in (item.name for item in changed):  # that layer restarts it
+        if is_old and "runtime" not in names:  # that layer restarts it
             node.restart_runtime(
                 name=f"Rolling: {machine.name}, {run.site.kubernetes.runtime} restarts with "
                 f"{version.locked(run.site)}",

@@ -9,6 +9,7 @@ from tests.unit.operations.sandbox import Machine
 
 # An addon whose configuration has changed gets a new generation when kubeadm applies it.
 KUBEADM = """#!/bin/sh
+[ "$5" != --dry-run ] || exec cp /wanted "$KUBEADM_INIT_DRYRUN_DIR/etcd.yaml"
 echo "$3 $4" >> /calls
 [ "$3 $4" != "addon $(cat /changed)" ] || echo 2 > /generation
 """
@@ -33,6 +34,19 @@ def test_a_changed_addon_has_new_pods_before_the_next_step(
     machine: Machine, changed: str, addons: list[str]
 ) -> None:
     """Pods that do not become ready stop nothing: this change may repair their node."""
+    machine.write("/wanted", "running")
+    assert apply(machine, changed) == [*addons, *STATIC_PODS]
+
+
+@pytest.mark.parametrize("wanted", ["another", None], ids=["changed", "the dry run fails"])
+def test_the_leadership_moves_before_etcd_may_restart(machine, wanted):
+    if wanted:
+        machine.write("/wanted", wanted)
+    assert apply(machine, "none")[2:] == ["move-leader", *STATIC_PODS]
+
+
+def apply(machine, changed):
+    machine.write("/etc/kubernetes/manifests/etcd.yaml", "running")
     machine.program("kubeadm", KUBEADM)
     machine.program("kubectl", KUBECTL)
     machine.write("/changed", changed)
@@ -45,10 +59,11 @@ def test_a_changed_addon_has_new_pods_before_the_next_step(
         remember=":",
         keep=":",
         restart=":",
+        move_leader="echo move-leader >> /calls",
         kubectl="kubectl",
         seconds=1,
     )
     machine.does(f"set -e\nprepare_kubelet() {{ :; }}\nreturn_kubelet() {{ :; }}\n{script}")
     first, *others = machine.read("/calls").splitlines()
     assert first == "upload-config all"
-    assert others == [*addons, *STATIC_PODS]
+    return others

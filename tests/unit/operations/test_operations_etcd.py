@@ -16,7 +16,7 @@ from operations.etcd import (
     promote_script,
     remove_learners_script,
 )
-from operations.guard import give_leadership_away, leave_script
+from operations.guard import give_leadership_away, leave_script, move_leader
 from operations.step import step_script
 from tests.unit.operations.etcd_cluster import DATA, EtcdCluster
 from tests.unit.operations.sandbox import Machine, Output, Sandbox, wait_until
@@ -193,6 +193,17 @@ def test_leadership_and_vip_move_away_before_a_machine_is_interrupted(
         leave(three_voters, first).code == 0
     )  # this machine is no longer the leader, so nothing changes
     assert leader(three_voters) == second
+
+
+def test_the_leadership_can_stay_until_a_later_step_moves_it(three_voters):
+    first = leader(three_voters)
+    (machine,) = [m for m in three_voters.machines if m.address == first]
+    others = [m.address for m in three_voters.machines if m != machine]
+    (command,) = give_leadership_away._inner(first, others, keep_leadership=True)
+    machine.does(command.get_raw_value())
+    assert leader(three_voters) == first
+    machine.does(move_leader(first))
+    assert leader(three_voters) != first
 
 
 # The part of etcdctl 3.6 that these scripts use. In its output without names, IS LEADER is another
