@@ -16,7 +16,7 @@ from deploys.kubeadm.documents.components import POD_PIDS
 from facts.layer import APPLIED
 from homelab_tools.lab.paths import REPO
 from tests import releases
-from tests.e2e.support import fingerprint
+from tests.e2e.support import etcd, fingerprint
 from tests.e2e.support.drift import SETTLED_S, until_clean
 from tests.e2e.support.faults import Fault
 from tests.e2e.support.health import wait_until_healthy
@@ -89,6 +89,8 @@ def running(rig):
             logged = rig.root(name, LOGGED.format(unit))
             assert logged
             found[name, f"{unit}.service"] += logged
+        (member,) = json.loads(etcd.etcdctl(rig, name, "endpoint status -w json"))
+        found[name, "etcd's leader"] = member["Status"]["raftTerm"]
     return found
 
 

@@ -66,6 +66,12 @@ def test_a_changed_layer_is_the_only_restart(tmp_path):
     assert steps.index("CRI-O: pods of x99-4 move away") < steps.index("Rolling: x99-4, runtime")
 
 
+def test_etcds_leadership_moves_before_a_runtime_gets_new_settings(tmp_path):
+    locked = plans.site("rack").lock.versions["containerd"]
+    ran = plan(tmp_path, "containerd", locked, rf"^(R {APPLIED}/runtime) \w+", r"\1 another")
+    assert hosts(ran, "hands over clients and leadership") == [[node] for node in NODES[:3]]
+
+
 def test_an_upgrade_is_the_only_restart(tmp_path):
     ran = plan(tmp_path, "containerd", "1.7.0", r"^(@runs \S+ 1\.\d+)\.\d+", r"\1.0")
     assert hosts(ran, "container runtime restart") == [[node] for node in NODES]

@@ -13,7 +13,12 @@ mark_same() {
 find_outdated() {
 	pids=$(static_pod_pids kube-apiserver) || return 1
 	for pid in $pids; do
-		started=$(($(date +%s) - $(ps -o etimes= -p "$pid")))
+		now=$(date +%s)
+		if ! age=$(ps -o etimes= -p "$pid"); then
+			[ -e "/proc/$pid" ] || continue # kubelet has ended it, for a new manifest
+			return 1
+		fi
+		started=$((now - age))
 		for file in $files; do
 			! identify "$file" | grep -qsxFf - "$same" || continue
 			[ "$(stat -c "$time" "$file")" -lt "$started" ] || { echo "$pid $file"; return; }

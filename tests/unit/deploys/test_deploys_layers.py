@@ -115,6 +115,11 @@ def test_the_clusters_configuration_has_no_settings_of_one_etcd_member(site: Sit
     assert f"recorded={RECORDED}\n" in layer.activate
 
 
+def test_the_control_planes_layer_can_transfer_etcds_leadership():
+    layer = kubeadm_layers.control_plane(run_of(rack()), rack().machines[0], "")
+    assert " move-leader " in layer.activate
+
+
 def test_a_new_key_has_the_length_that_secretbox_wants() -> None:
     keys = {new_encryption_key() for _ in range(9)}
     assert len(keys) == 9

@@ -66,3 +66,13 @@ def test_without_an_answer_of_the_runtime_no_file_is_marked_as_read(machine):
     machine.does(when)
     machine.program("crictl", "#!/bin/sh\nexit 1\n")
     assert machine.sh(when).code == 1
+
+
+def test_a_server_that_kubelet_has_just_ended_is_not_outdated(machine):
+    find = "set -e; static_pod_pids() { echo $listed; }\n" + scripts.script(
+        "deploys/kubeadm/programs/apiserver_files.sh", files=["/policy"], time="%Z"
+    )
+    machine.write("/policy", "")
+    assert machine.does(f"{find}\nlisted=$(sh -c 'echo $$'); find_outdated") == ""
+    machine.program("ps", "#!/bin/sh\nexit 1\n")
+    assert machine.sh(f"{find}\nlisted=$$; find_outdated").code == 1
