@@ -134,6 +134,7 @@ def _configuration_script(run: Run, machine: Machine, files: list[str]) -> str:
         remember=manifests.remember_manifests(),
         keep=kept.keep_copies(),
         restart=restart,
+        own_kubectl=kubeadm_operation.OWN_KUBECTL,
         move_leader=guard.move_leader(machine.address),
     )
     sign = kubeadm_operation.renew_serving_script(derived.cert_sans(run.site))

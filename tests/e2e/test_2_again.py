@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from homelab.documents.kept import FOLDER
 from operations import guard
 from tests.e2e.support import fingerprint, sites
+from tests.e2e.support.drift import converge
 from tests.e2e.support.health import wait_until_healthy
 from tests.e2e.support.pyinfra import changes, deploy, predict, without_gates
 from tests.e2e.support.rig import Rig
@@ -103,3 +105,23 @@ def test_a_changed_control_plane_is_restarted_one_machine_at_a_time(rig: Rig) ->
     back = deploy(rig, "election-back")
     assert back.returncode == 0, back.output[-3000:]
     wait_until_healthy(rig)
+
+
+@pytest.mark.long
+def test_the_corrected_inventory_repairs_an_api_server_that_does_not_start(rig):
+    """The flag exists, so only the start shows that its value is too high."""
+    flags = {"goaway-chance": "0.5"}
+    change = f"kubernetes=_lab.kubernetes.replace(api_server_args={flags})"
+    wrong = sites.changed(rig, "wrong-flag", f"{change}, timings=_lab.timings.replace(gate_s=60)")
+    assert deploy(rig, "wrong-flag", inventory=wrong).returncode != 0
+    read = f"cat {FOLDER}/kube-apiserver.yaml"
+    broken = [name for name in rig.control_planes if "goaway-chance" in rig.root(name, read)]
+    assert broken == [rig.control_planes[0]]
+    converge(rig, "corrected-flag")
+
+
+@pytest.mark.long
+def test_the_deploy_restores_the_manifest_of_etcd(rig):
+    machine = rig.control_planes[-1]
+    rig.root(machine, f"rm {FOLDER}/etcd.yaml; while pgrep -x etcd; do sleep 1; done", 120)
+    converge(rig, "etcd-restored")

@@ -11,6 +11,7 @@ import pytest
 from facts.layer import APPLIED
 from tests.plan import answers, plans
 from tests.plan.cli import Ran, save_kubeconfig
+from tests.unit.preflight.surveys import listens
 
 
 def plan(folder: Path, line: str, another: str, *machines: str, of: str = "lab") -> Ran:
@@ -37,6 +38,21 @@ def test_a_changed_kubelet_unit_restarts_one_kubelet_at_a_time(tmp_path: Path) -
     steps = [names.index(f"Rolling: {machine}, kubelet") for machine in everybody]
     assert [*zip(steps, gates, strict=True)] == sorted(zip(steps, gates, strict=True))
     assert all(gate < step for gate, step in zip(gates, steps[1:], strict=False))
+
+
+def test_a_broken_control_plane_gets_the_first_turn(tmp_path):
+    found = answers.declared(plans.site("lab"))
+    etcd, api = listens(2379, "etcd"), listens(6443, "kube-apiserver")
+    for name, runs in {"cp1": [etcd, api], "cp2": [etcd], "cp3": [api], "w1": []}.items():
+        found[name][0] = (answers.SURVEY, "\n".join([*runs, found[name][0][1]]))
+        found[name] = [
+            (part, re.sub(rf"(R {APPLIED}/kubelet) \w+", r"\1 another", str(said)))
+            for part, said in found[name]
+        ]
+    ran = plans.plan("lab", tmp_path, found)
+    assert ran.code == 0, ran.err
+    order = [hosts for step, hosts in ran.changes if step.endswith(", kubelet")]
+    assert order == [["cp3"], ["cp2"], ["cp1"], ["w1"]]
 
 
 def test_a_machine_that_an_earlier_run_has_broken_stops_the_next_one(tmp_path: Path) -> None:

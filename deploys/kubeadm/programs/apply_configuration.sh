@@ -1,9 +1,10 @@
 # shellcheck shell=sh
 # Applies a changed configuration of kubeadm to a member; only changed static pods restart. The
 # requests to the API come first, because a changed etcd stops this machine's API server for a moment.
-# prepare_kubelet and return_kubelet: replace_etcd.sh
+# If that server is down, they come last, because the new manifests may repair it.
+# The functions that are not defined here are in replace_etcd.sh.
 : "${config?}" "${recorded?}" "${addons?}" "${remember?}" "${keep?}" "${restart?}"
-: "${kubectl?}" "${seconds?}" "${move_leader?}"
+: "${own_kubectl?}" "${seconds?}" "${move_leader?}"
 
 # Waits for the addon's new pods. A node whose kube-proxy restarts does not learn where CoreDNS runs.
 # After a restart of the controller manager, no node learns it until the old lease has expired.
@@ -13,10 +14,20 @@ roll_addon() { # NAME WORKLOAD
 	# Without a change, an earlier rollout may wait for a dead node.
 	[ "$(read_generation "$2")" != "$generation" ] || return 0
 	# If this fails, the last gate names the pod. It may need a repair that comes after this step.
-	$kubectl -n kube-system rollout status "$2" --timeout="${seconds}s" >/dev/null || :
+	$own_kubectl -n kube-system rollout status "$2" --timeout="${seconds}s" >/dev/null || :
 }
 read_generation() {
-	$kubectl -n kube-system get "$1" --ignore-not-found -o 'jsonpath={.metadata.generation}'
+	$own_kubectl -n kube-system get "$1" --ignore-not-found -o 'jsonpath={.metadata.generation}'
+}
+# kubeadm asks only this machine's API server: KubeConfig in cmd/kubeadm/app/cmd/init.go.
+update_cluster() {
+	kubeadm init phase upload-config all --config "$recorded" >/dev/null
+	for addon in $addons; do
+		case $addon in
+		coredns) roll_addon coredns deployment/coredns ;;
+		*) roll_addon "$addon" "daemonset/$addon" ;;
+		esac
+	done
 }
 # kubeadm's dry run writes the manifest into this folder: GetDryRunDir in cmd/kubeadm/app/constants.
 etcd_is_unchanged() (
@@ -27,13 +38,8 @@ etcd_is_unchanged() (
 )
 
 eval "$remember"
-kubeadm init phase upload-config all --config "$recorded" >/dev/null
-for addon in $addons; do
-	case $addon in
-	coredns) roll_addon coredns deployment/coredns ;;
-	*) roll_addon "$addon" "daemonset/$addon" ;;
-	esac
-done
+postponed=
+if within 10 api_is_ready; then update_cluster; else postponed=1; fi
 etcd_is_unchanged || eval "$move_leader"
 kubeadm init phase control-plane all --config "$config" >/dev/null
 kubeadm init phase etcd local --config "$config" >/dev/null
@@ -42,3 +48,14 @@ kubeadm init phase kubelet-start --config "$config" >/dev/null
 eval "$restart"
 return_kubelet
 eval "$keep" # until now the copies are those of the last etcd that ran
+if [ -n "$postponed" ]; then
+	within "$seconds" api_works || {
+		# shellcheck disable=SC2012 # kubelet's names have no spaces
+		ls -t /var/log/pods/kube-system_kube-apiserver-*/kube-apiserver/*.log 2>/dev/null |
+			head -n 1 | xargs -r tail -n 5
+		echo "this machine's API server is not ready with the new settings either. Find the cause in" \
+			"its log above, or with: journalctl -u kubelet. Then run the same command again"
+		exit 1
+	} >&2
+	update_cluster
+fi

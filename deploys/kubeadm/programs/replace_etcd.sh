@@ -29,7 +29,8 @@ within() { # SECONDS FUNCTION
 	done
 }
 etcd_works() { sh -c "$etcd_runs" >/dev/null && $etcdctl endpoint health >/dev/null 2>&1; }
-api_works() { sh -c "$api_runs" >/dev/null && [ "$(curl -sk --max-time 2 "https://$own/readyz")" = ok ]; }
+api_works() { sh -c "$api_runs" >/dev/null && api_is_ready; }
+api_is_ready() { [ "$(curl -sk --max-time 2 "https://$own/readyz")" = ok ]; }
 
 # etcd keeps its present data. Its old version can read them until all members have the new minor
 # version, which then becomes the cluster's: https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/#rollback

@@ -15,6 +15,7 @@ from operations.effects import Downtime, evicts
 from operations.run import Run
 from operations.turn import turn
 
+ETCD_PORT = 2379
 STAGE = "rolling change of"
 KUBELET = Downtime(
     "kubelet or the runtime restarts; pods keep running", "faults#containerd-restarts", STAGE
@@ -27,8 +28,21 @@ CRI_O = evicts("; the new CRI-O restarts those that stay", "", STAGE)
 
 
 def to_roll(run: Run) -> list[Machine]:
-    """The members whose runtime, kubelet or control plane is not as declared."""
-    return [m for m in run.members if _changed_layers(run, m) or _has_old_runtime(run, m)]
+    """The members whose runtime, kubelet or control plane is not as declared.
+
+    A broken control plane node comes first. Its turn may repair it, and while its etcd is down,
+    the quorum guard refuses the turns of the others.
+    """
+    changed = [m for m in run.members if _changed_layers(run, m) or _has_old_runtime(run, m)]
+    return sorted(changed, key=lambda machine: _serves(run, machine))
+
+
+def _serves(run: Run, machine: Machine) -> tuple[bool, bool]:
+    """Whether etcd and the API server listen. A worker needs neither."""
+    if machine not in derived.control_planes(run.site):
+        return True, True
+    ports = {one.port for one in run.surveys[machine.name].listens if one.protocol == "tcp"}
+    return ETCD_PORT in ports, derived.API_PORT in ports
 
 
 def roll_machine(run: Run, machine: Machine) -> None:

@@ -19,6 +19,14 @@ case "$*" in
 *" rollout status "*) echo "wait for $5" >> /calls; exit 1 ;;
 esac
 """
+OF_REPLACE_ETCD = """set -e
+prepare_kubelet() { :; }
+return_kubelet() { :; }
+within() { "$2"; }
+api_is_ready() { [ ! -e /down ]; }
+api_works() { [ ! -e /stays-down ]; }
+"""
+UPLOAD = "upload-config all"
 STATIC_PODS = ["control-plane all", "etcd local", "kubelet-start --config"]
 
 
@@ -35,14 +43,29 @@ def test_a_changed_addon_has_new_pods_before_the_next_step(
 ) -> None:
     """Pods that do not become ready stop nothing: this change may repair their node."""
     machine.write("/wanted", "running")
-    assert apply(machine, changed) == [*addons, *STATIC_PODS]
+    assert apply(machine, changed) == [UPLOAD, *addons, *STATIC_PODS]
 
 
 @pytest.mark.parametrize("wanted", ["another", None], ids=["changed", "the dry run fails"])
 def test_the_leadership_moves_before_etcd_may_restart(machine, wanted):
     if wanted:
         machine.write("/wanted", wanted)
-    assert apply(machine, "none")[2:] == ["move-leader", *STATIC_PODS]
+    assert apply(machine, "none")[3:] == ["move-leader", *STATIC_PODS]
+
+
+def test_an_api_server_that_is_down_gets_its_manifest_before_any_request(machine):
+    machine.write("/wanted", "running")
+    machine.write("/down", "")
+    assert apply(machine, "none") == [*STATIC_PODS, UPLOAD, "addon kube-proxy", "addon coredns"]
+
+
+def test_an_api_server_that_stays_down_fails_the_step_with_its_log(machine):
+    machine.write("/down", "")
+    machine.write("/stays-down", "")
+    machine.write("/var/log/pods/kube-system_kube-apiserver-a/kube-apiserver/0.log", "no file\n")
+    with pytest.raises(AssertionError, match=r"(?s)no file.*API server is not ready"):
+        apply(machine, "none")
+    assert UPLOAD not in machine.read("/calls")
 
 
 def apply(machine, changed):
@@ -60,10 +83,8 @@ def apply(machine, changed):
         keep=":",
         restart=":",
         move_leader="echo move-leader >> /calls",
-        kubectl="kubectl",
+        own_kubectl="kubectl",
         seconds=1,
     )
-    machine.does(f"set -e\nprepare_kubelet() {{ :; }}\nreturn_kubelet() {{ :; }}\n{script}")
-    first, *others = machine.read("/calls").splitlines()
-    assert first == "upload-config all"
-    return others
+    machine.does(OF_REPLACE_ETCD + script)
+    return machine.read("/calls").splitlines()
