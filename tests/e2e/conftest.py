@@ -161,7 +161,7 @@ def rig(request: pytest.FixtureRequest, installed, record_testsuite_property) ->
     record_testsuite_property("cni", rig.site.kubernetes.cni)
     with network_of(lab):
         yield rig
-        if attached or options.keeps(request.config, request.session.testsfailed > 0):
+        if attached or options.keeps(request.config, logs.FAILED in request.session.stash):
             print(f"\nthe lab {lab.name!r} is left up; logs and output: {folder}")
             return
     if installed:

@@ -58,7 +58,7 @@ def rig(request: pytest.FixtureRequest) -> Iterator[Rig]:
     request.session.stash[logs.RIG] = rig
     with network_of(lab):
         yield rig
-    failed = request.session.testsfailed > 0
+    failed = logs.FAILED in request.session.stash
     if not attached and not options.keeps(request.config, failed):
         lifecycle.down(NAME)
 

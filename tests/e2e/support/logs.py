@@ -19,6 +19,8 @@ from tests.e2e.support.rig import Rig
 from tests.installation import Installation
 
 RIG = pytest.StashKey[Rig]()
+# session.testsfailed counts a test that may be repeated only after its teardown.
+FAILED = pytest.StashKey[bool]()
 
 
 def create_lab(
@@ -54,6 +56,8 @@ def pytest_runtest_makereport(
     """After a failure, saves the logs of all machines, and ends the run if the other tests
     depend on this one."""
     report = yield
+    if report.failed:
+        item.session.stash[FAILED] = True
     rig = item.session.stash.get(RIG, None)
     if report.failed and rig is not None:
         dest = rig.folder / "failures" / item.name.replace("/", "-")

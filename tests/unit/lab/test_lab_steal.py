@@ -40,3 +40,30 @@ def test_a_failure_is_repeated_only_where_processor_time_was_missing(
     )  # fmt: skip
     assert result in ran.stdout
     assert ("The hypervisor took" in ran.stdout) == ("failed" in result)
+
+
+LAST_FAILS = """
+import pytest
+from tests.e2e.support import logs
+
+
+@pytest.fixture(scope="session")
+def lab(request):
+    yield
+    print("keeps the lab:", logs.FAILED in request.session.stash)
+
+
+def test_last(lab):
+    assert {passes}
+"""
+
+
+@pytest.mark.parametrize("passes", [True, False])
+def test_the_labs_teardown_knows_whether_the_last_test_failed(tmp_path, passes):
+    (tmp_path / "conftest.py").write_text(CONFTEST.format(steal=0))
+    (tmp_path / "test_it.py").write_text(LAST_FAILS.format(passes=passes))
+    ran = subprocess.run(
+        [sys.executable, "-m", "pytest", "-s", "-p", "tests.e2e.support.logs", tmp_path],
+        capture_output=True, text=True, cwd=tmp_path, env={"PYTHONPATH": str(REPO)},
+    )  # fmt: skip
+    assert f"keeps the lab: {not passes}" in ran.stdout
