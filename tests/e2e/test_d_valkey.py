@@ -33,7 +33,8 @@ PATIENCE_S = 300
 
 
 @pytest.fixture(scope="module", autouse=True)
-def valkey(rig: Rig, platform: Platform) -> Iterator[None]:
+def valkey(rig: Rig, platform: Platform, healthy: None) -> Iterator[None]:
+    """After ``healthy``, which would wait for the ingress that is left out here."""
     install(platform, without=INGRESS_AND_METRICS)
     platform.write_secret("valkey", "password", password="mellon")
     with platform.application("valkey"):
