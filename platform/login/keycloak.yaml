@@ -50,6 +50,10 @@ spec:
             - {name: KC_HEALTH_ENABLED, value: "true"}
             - {name: KC_DB, value: postgres}
             - {name: KC_DB_URL, value: "jdbc:postgresql://database-rw/keycloak"}
+            # Also limits each read from a dead database. With the default of 5 minutes, Keycloak
+            # can hang for 10. Migrations have a limit of their own.
+            # https://github.com/keycloak/keycloak/pull/47842
+            - {name: KC_TRANSACTION_DEFAULT_TIMEOUT, value: 30s}
             - {name: KC_DB_USERNAME, value: keycloak}
             - name: KC_DB_PASSWORD
               valueFrom: {secretKeyRef: *password}
