@@ -126,16 +126,6 @@ _OF_CLUSTER = [drift.name for drift in drifts.DRIFTS if drift.name not in _OF_MA
 _SAMPLE = ("ca-key-copied", "firewall-gone", "haproxy-edited", "one-byte-of-a-program",
            "manifest-edited", "one-more-admin")  # fmt: skip
 _BOND = "1_trial::the_first_change_from_a_single_port_to_the_bond"
-_IFUPDOWN = (
-    "managers::a_rollback_gives_the_port_back_to_ifupdown",
-    "managers::one_port_keeps_its_offloads",
-    "managers::the_saved_files_bring_ifupdown_back",
-    "managers::ifupdown_on_a_leg_of_a_deployed_bond_is_ended",
-)
-_MANAGERS = (
-    "managers::another_manager",
-    "managers::the_boot_did_not_wait_for_the_bridge_of_netplan",
-)
 
 QUICK = _cluster(
     "quick", "in `./nox`: deploy, second run, a lost VIP holder, six drifts, backup, restore",
@@ -323,12 +313,9 @@ _ALL = (
           _tests("installed", ["nas"]), ("--suite=bookworm",),
           (*DEPLOY, "tests/installed", "docs/operate/hosts.md"),
           packages=("nfs-ganesha", "nfs-ganesha-vfs", "tgt")),
-    _installed("ifupdown-12", "the deploy replaces ifupdown, and a rollback brings it back",
-               "bookworm", *_IFUPDOWN),
-    _installed("ifupdown-13", "the same with Debian 13", "trixie", *_IFUPDOWN),
-    _installed("managers-12", "the deploy replaces NetworkManager and netplan",
-               "bookworm", *_MANAGERS),
-    _installed("managers-13", "the same with Debian 13", "trixie", *_MANAGERS),
+    _installed("managers-12", "the deploy replaces ifupdown, NetworkManager and netplan; rollbacks",
+               "bookworm", "managers"),
+    _installed("managers-13", "the same with Debian 13", "trixie", "managers"),
     _metal("metal", "blank VMs: discover, burn-in, install, a power cut, deploy, kexec", "boxes"),
     _cluster("metal-worker", "a blank VM joins, and is installed again with LACP and its volume",
              "h_metal", options=(*LONG, BRIDGE, "--exitfirst"), code=(*_SOURCE, "tests/metal"),
@@ -359,4 +346,6 @@ MERGED = {
     "drift-certificates": ("drift-nodes",),
     "certificates": ("patch",),
     "false-alarms": ("flapping",),
+    "ifupdown-12": ("managers-12",),
+    "ifupdown-13": ("managers-13",),
 }

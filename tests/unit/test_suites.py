@@ -151,4 +151,5 @@ def test_the_names_of_merged_suites_run_each_successor_once(monkeypatch):
     monkeypatch.setattr(command, "run_all", lambda runs, folder: ran.extend(runs))
     command.main([*MERGED, "-x"])
     expected = ("faults", "drift-cluster", "drift-nodes", "patch", "flapping")
+    expected += ("managers-12", "managers-13")
     assert ran == [(SUITES[name], ["-x"]) for name in expected]
