@@ -36,19 +36,20 @@ def test_nothing_moves_with_busy_cores_and_packet_loss(
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("fall", [3, 6])
-def test_false_alarms_with_three_and_with_six_missed_adverts(
-    rig: Rig, report: Report, request: pytest.FixtureRequest, fall: int
+def test_false_alarms_with_three_missed_adverts(
+    rig: Rig, report: Report, request: pytest.FixtureRequest
 ) -> None:
-    """The same machines with the three missed adverts of RFC 5798, and with the default. The
-    result is only reported."""
+    """The number of RFC 5798, to compare with the default above. The result is only reported."""
+    fall = 3
     minutes = request.config.getoption("--minutes") / 3
     other = sites.changed(rig, f"fall-{fall}", f"timings=_lab.timings.replace(advert_fall={fall})")
     assert deploy(rig, f"fall-{fall}", inventory=other).returncode == 0
     try:
-        flapped = flap(rig, minutes, f"fall-{fall}")
+        # First, because the renewal timer takes the deploy's lock a minute after the boot.
+        wait_until_healthy(rig)
         power = next(fault for fault in FAULTS if fault.name == "vip-holder-off")
         off = measure(rig, power, rig.unique(f"fall-{fall}-off")).seconds
+        flapped = flap(rig, minutes, f"fall-{fall}")
     finally:
         assert deploy(rig, "fall-back").returncode == 0
     wait_until_healthy(rig)
