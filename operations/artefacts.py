@@ -300,7 +300,8 @@ def load_images(
     if pins:
         label = "ctr -n k8s.io images label"
         lines = [f"{label} {n} {CRI_PIN}={v} {PINNED}={v} >/dev/null" for n, v in pins.items()]
-        yield StringCommand(step_script(*lines))
+        # The labels of a stopped containerd can't be read. A later step starts it.
+        yield StringCommand(step_script("systemctl is-active -q containerd || exit 0", *lines))
 
 
 def keep_program(path: str) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from homelab.documents.kept import FOLDER
+from homelab.site import derived
 from operations import guard
 from tests.e2e.support import fingerprint, sites
 from tests.e2e.support.drift import converge
@@ -125,3 +126,9 @@ def test_the_deploy_restores_the_manifest_of_etcd(rig):
     machine = rig.control_planes[-1]
     rig.root(machine, f"rm {FOLDER}/etcd.yaml; while pgrep -x etcd; do sleep 1; done", 120)
     converge(rig, "etcd-restored")
+
+
+@pytest.mark.long
+def test_the_deploy_starts_a_stopped_container_runtime(rig):
+    rig.root(rig.nodes[-1], f"systemctl stop {derived.runtime_service(rig.site)}")
+    converge(rig, "runtime-started")
