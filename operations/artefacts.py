@@ -270,7 +270,9 @@ def import_script(item: Pinned, runtime: str) -> str:
     load = (
         f"skopeo copy --quiet docker-archive:{file} containers-storage:{name}"
         if runtime == "cri-o"
-        else f"ctr -n k8s.io images import --all-platforms {file} >/dev/null"
+        # On a member, the step that would start a stopped containerd needs these images first.
+        else "systemctl start containerd\n"
+        f"ctr -n k8s.io images import --all-platforms {file} >/dev/null"
     )
     return step_script(_verify(item), load, f"rm -f {file}")
 

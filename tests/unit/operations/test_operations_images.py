@@ -87,6 +87,14 @@ def test_missing_images_are_imported_and_pinned_once(
     assert deploy.load(ETCD, PAUSE) == 0
 
 
+def test_a_stopped_containerd_is_started_for_a_missing_image(deploy):
+    systemctl = '[ "$*" != "start containerd" ] || touch /run/started; [ -e /run/started ]'
+    deploy.machine.program("systemctl", f"#!/bin/sh\n{systemctl}\n")
+    deploy.machine.program("ctr", f"#!/bin/sh\n[ -e /run/started ] || exit 1\n{CTR}")
+    deploy.load(ETCD)
+    assert deploy.labels() == {ETCD: OURS}
+
+
 def test_an_existing_image_is_only_pinned(deploy: Deploy) -> None:
     """This includes the sandbox image, which containerd pins only while its configuration names
     it."""
