@@ -26,6 +26,9 @@ ETCD_CERTIFICATES = f"--cacert {PKI}/ca.crt --cert {PKI}/server.crt --key {PKI}/
 _MEMBER = f"grep -q '\"member\"' {CLAIM} 2>/dev/null"
 # Checked on finished members only: on others kubeadm has not written all of its files yet.
 _AS_KEPT = f"{_MEMBER} || exit 0\n{kept.as_kept()}"
+# Exists while the cluster's ConfigMaps wait for this API server. The layer's record can't tell:
+# after a failed change was taken back in the inventory, the record from before it fits again.
+_UNFINISHED = "/etc/kubernetes/homelab/upload-unfinished"
 
 
 def control_plane(run: Run, machine: Machine, etcd_initial: str) -> Layer:
@@ -52,6 +55,7 @@ def control_plane(run: Run, machine: Machine, etcd_initial: str) -> Layer:
     )
     files = [document.path for document in own]
     live = f"""{_AS_KEPT}
+[ ! -e {_UNFINISHED} ] || {{ echo "kubeadm's ConfigMaps are not uploaded"; exit 1; }}
 {_outdated_apiserver(files, "%Y")}outdated=$(find_outdated)
 [ -z "$outdated" ] || {{ echo "the API server runs with an older ${{outdated#* }}"; exit 1; }}"""
     return Layer(
@@ -136,6 +140,7 @@ def _configuration_script(run: Run, machine: Machine, files: list[str]) -> str:
         restart=restart,
         own_kubectl=kubeadm_operation.OWN_KUBECTL,
         move_leader=guard.move_leader(machine.address),
+        unfinished=_UNFINISHED,
     )
     sign = kubeadm_operation.renew_serving_script(derived.cert_sans(run.site))
     return f"set -e\n{_MEMBER} || exit 0\n{etcd}{sign}\n{apply}"

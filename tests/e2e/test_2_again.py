@@ -132,3 +132,11 @@ def test_the_deploy_restores_the_manifest_of_etcd(rig):
 def test_the_deploy_starts_a_stopped_container_runtime(rig):
     rig.root(rig.nodes[-1], f"systemctl stop {derived.runtime_service(rig.site)}")
     converge(rig, "runtime-started")
+
+
+@pytest.mark.long
+def test_the_deploy_makes_the_upload_that_a_failed_repair_has_left(rig):
+    machine, marker = rig.control_planes[-1], "/etc/kubernetes/homelab/upload-unfinished"
+    rig.root(machine, f"touch {marker}")
+    converge(rig, "upload-finished")
+    assert rig.root(machine, f"[ -e {marker} ] || echo gone").strip() == "gone"

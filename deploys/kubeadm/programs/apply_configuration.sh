@@ -4,7 +4,7 @@
 # If that server is down, they come last, because the new manifests may repair it.
 # The functions that are not defined here are in replace_etcd.sh.
 : "${config?}" "${recorded?}" "${addons?}" "${remember?}" "${keep?}" "${restart?}"
-: "${own_kubectl?}" "${seconds?}" "${move_leader?}"
+: "${own_kubectl?}" "${seconds?}" "${move_leader?}" "${unfinished?}"
 
 # Waits for the addon's new pods. A node whose kube-proxy restarts does not learn where CoreDNS runs.
 # After a restart of the controller manager, no node learns it until the old lease has expired.
@@ -28,6 +28,7 @@ update_cluster() {
 		*) roll_addon "$addon" "daemonset/$addon" ;;
 		esac
 	done
+	rm -f "$unfinished"
 }
 # kubeadm's dry run writes the manifest into this folder: GetDryRunDir in cmd/kubeadm/app/constants.
 etcd_is_unchanged() (
@@ -38,8 +39,7 @@ etcd_is_unchanged() (
 )
 
 eval "$remember"
-postponed=
-if within 10 api_is_ready; then update_cluster; else postponed=1; fi
+if within 10 api_is_ready; then update_cluster; else touch "$unfinished"; fi
 etcd_is_unchanged || eval "$move_leader"
 kubeadm init phase control-plane all --config "$config" >/dev/null
 kubeadm init phase etcd local --config "$config" >/dev/null
@@ -48,7 +48,7 @@ kubeadm init phase kubelet-start --config "$config" >/dev/null
 eval "$restart"
 return_kubelet
 eval "$keep" # until now the copies are those of the last etcd that ran
-if [ -n "$postponed" ]; then
+if [ -e "$unfinished" ]; then
 	within "$seconds" api_works || {
 		# shellcheck disable=SC2012 # kubelet's names have no spaces
 		ls -t /var/log/pods/kube-system_kube-apiserver-*/kube-apiserver/*.log 2>/dev/null |

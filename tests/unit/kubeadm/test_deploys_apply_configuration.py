@@ -66,6 +66,15 @@ def test_an_api_server_that_stays_down_fails_the_step_with_its_log(machine):
     with pytest.raises(AssertionError, match=r"(?s)no file.*API server is not ready"):
         apply(machine, "none")
     assert UPLOAD not in machine.read("/calls")
+    assert machine.path("/unfinished").exists()
+
+
+@pytest.mark.parametrize("state", ["/up", "/down"])
+def test_an_upload_that_a_failed_run_has_left_is_made_once(machine, state):
+    machine.write(state, "")
+    machine.write("/unfinished", "")
+    assert apply(machine, "none").count(UPLOAD) == 1
+    assert not machine.path("/unfinished").exists()
 
 
 def apply(machine, changed):
@@ -85,6 +94,7 @@ def apply(machine, changed):
         move_leader="echo move-leader >> /calls",
         own_kubectl="kubectl",
         seconds=1,
+        unfinished="/unfinished",
     )
     machine.does(OF_REPLACE_ETCD + script)
     return machine.read("/calls").splitlines()
