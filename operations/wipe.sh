@@ -69,4 +69,5 @@ rm -rf /var/lib/cni /var/lib/etcd/member /var/lib/kubelet/pods /var/lib/kubelet/
 	/var/lib/kubelet/cpu_manager_state /var/lib/kubelet/memory_manager_state \
 	/var/lib/kubelet/config.yaml /var/lib/kubelet/kubeadm-flags.env \
 	/etc/kubernetes/pki /etc/kubernetes/manifests /etc/kubernetes/*.conf \
+	/etc/kubernetes/homelab/upload-unfinished \
 	/var/lib/homelab/etcd-initial /var/lib/homelab/applied/traffic "$tokens" "$claim" "$way_back"

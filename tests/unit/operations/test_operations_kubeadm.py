@@ -7,6 +7,7 @@ import json
 import pytest
 import yaml
 
+from deploys.kubeadm import layers
 from deploys.health.operations.health import PROVEN
 from facts.preflight.survey import CLAIM, SCRIPT, parse
 from homelab.documents import kept
@@ -330,3 +331,9 @@ def test_kubeadms_upload_is_retried(machine: Machine, failures: int, code: int) 
     said = machine.sh(step_script(AGAIN, at_once, program, "again try", "echo went on"))
     assert (said.code, "went on" in said.out) == (code, code == 0)
     assert machine.read("/run/tries").count("\n") == min(failures + 1, 4)
+
+
+def test_a_wipe_forgets_the_upload_that_the_old_cluster_lacked(machine):
+    used_control_plane(machine).write(layers._UNFINISHED, "")
+    machine.does(step_script(WIPE))
+    assert not machine.path(layers._UNFINISHED).exists()
