@@ -7,8 +7,8 @@ import json
 import pytest
 import yaml
 
-from deploys.kubeadm import layers
 from deploys.health.operations.health import PROVEN
+from deploys.kubeadm import layers
 from facts.preflight.survey import CLAIM, SCRIPT, parse
 from homelab.documents import kept
 from operations.kubeadm import (
