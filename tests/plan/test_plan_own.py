@@ -131,11 +131,12 @@ def test_after_a_failed_restart_the_next_deploy_makes_up_for_it(owner):
     said = owner.homelab("deploy -y", code=1).err
     assert f"{NAME}:23: restart systemd-journald on cp1" in " ".join(said.split())
     assert [machine for machine, _ in owner.got(RESTART)] == IN_TURN[:3]
+    assert {machine for machine, _ in owner.got("upload /")} == {*IN_TURN}
     due = {f"own.restart/{machine}/restart-systemd-journald" for machine in IN_TURN[2:]}
     assert {*findings(owner.drift(code=2))} == due
     owner.answers["cp1"].pop(0)
     owner.homelab("deploy -y")
-    assert owner.got(RESTART, "upload") == [(machine, RESTART) for machine in IN_TURN[2:]]
+    assert owner.got(RESTART, "upload /") == [(machine, RESTART) for machine in IN_TURN[2:]]
 
 
 def test_a_reboot_drains_the_node_and_replaces_its_restarts(owner):
