@@ -13,11 +13,12 @@ if command -v crictl >/dev/null; then timeout 60 crictl rmp --all --force >/dev/
 containerd_ran=
 if command -v ctr >/dev/null && systemctl is-active -q containerd; then containerd_ran=yes; fi
 [ -z "$containerd_ran" ] || systemctl stop containerd
+slice=$(systemctl show -P Slice containerd.service 2>/dev/null || :)
 for _ in 1 2 3; do
 	find /sys/fs/cgroup -path '*kubepods*' -name cgroup.procs -exec cat {} + 2>/dev/null |
 		sort -u | xargs -r kill -KILL 2>/dev/null || :
 	# The shims outlive containerd, in the control group of its unit.
-	find /sys/fs/cgroup -path '*/system.slice/containerd.service/cgroup.procs' -exec cat {} + 2>/dev/null |
+	find /sys/fs/cgroup -path "*/${slice:-system.slice}/containerd.service/cgroup.procs" -exec cat {} + 2>/dev/null |
 		sort -u | while read -r pid; do
 		! grep -qszxF k8s.io "/proc/$pid/cmdline" || kill -KILL "$pid" 2>/dev/null || :
 	done
