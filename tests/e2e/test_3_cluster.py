@@ -145,3 +145,5 @@ def test_jobs_and_logins_lack_the_weight_of_the_machines_services(rig):
     login = rig.root(machine, "grep -o '[a-z]*[.]slice' /proc/self/cgroup").split()[0]
     assert weight(job) == weight("system.slice") / 10
     assert weight(login) == int(weight(job) * 0.4)  # homelab_tools/lab/node/container.sh
+    runtime = rig.root(machine, "systemctl show -P Slice kubelet").strip()
+    assert weight(runtime) == weight(job)

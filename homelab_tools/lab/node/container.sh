@@ -30,6 +30,13 @@ printf '[Service]\nSlice=user.slice\n' >/usr/lib/systemd/system/ssh.service.d/la
 # With 40, pods on two cores outweigh logins five times in cgroup v1, and twice in v2.
 mkdir -p /usr/lib/systemd/system/user.slice.d
 printf '[Slice]\nCPUWeight=40\n' >/usr/lib/systemd/system/user.slice.d/lab.conf
+# For the same reason, kubelet and the runtime leave system.slice. There they outweigh the pods of
+# two cores five times, and each start of a container stalls etcd. The slice has the default weight.
+# https://kubernetes.io/docs/tasks/administer-cluster/reserve-compute-resources/#kube-reserved
+for unit in kubelet containerd crio; do
+    mkdir -p "/usr/lib/systemd/system/$unit.service.d"
+    printf '[Service]\nSlice=runtime.slice\n' >"/usr/lib/systemd/system/$unit.service.d/lab.conf"
+done
 
 # Timers may be late, so that they share interrupts. All programs inherit this, those in pods too.
 # The short sleeps of Go programs otherwise cost five machines half a core of a slow VM.
