@@ -113,8 +113,10 @@ def test_a_volume_that_stays_mounted_stops_the_wipe(member, folder):
     assert all(member.path(one).exists() for one in ("/root/volume/data", ETCD, CLAIM))
 
 
-def test_only_the_processes_of_pods_and_their_shims_are_killed(member):
-    runtime = "system.slice/containerd.service"
+@pytest.mark.parametrize("shown", ["", "runtime.slice"])
+def test_only_the_processes_of_pods_and_their_shims_are_killed(member, shown):
+    member.program("systemctl", f'#!/bin/sh\n[ "$1" != show ] || echo {shown}\n')
+    runtime = f"{shown or 'system.slice'}/containerd.service"
     processes = {
         "pod": ("kubepods.slice/pod1", "x"),
         "shim": (runtime, "k8s.io"),
