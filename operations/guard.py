@@ -82,7 +82,8 @@ def stop_serving(*, keep_vip: bool = False) -> list[str]:
     # when it stops, it sends priority 0: another machine takes the VIP within 100 ms
     resign = "" if keep_vip else "systemctl stop keepalived"
     # IS_BALANCER again: by then a reset may have disabled keepalived
-    later = quote(f"{SERVE}; {IS_BALANCER} && systemctl start keepalived")
+    # No ";": systemd 252 saves it with a backslash, and passes that on to the shell.
+    later = quote(f"({SERVE}) && {IS_BALANCER} && systemctl start keepalived")
     script = _fragment(
         "stop_serving", timer=TIMER, alone_s=ALONE_S, come_back=later, resign=resign,
         stop_serving=STOP_SERVING,

@@ -30,6 +30,17 @@ def test_after_a_killed_run_a_timer_starts_keepalived_again(systemctl_calls: Pat
     assert lines.index(armed) < lines.index("systemctl stop keepalived")
 
 
+def test_the_timer_starts_keepalived_even_if_haproxy_does_not_answer(systemctl_calls):
+    path = f"PATH={systemctl_calls.parent}:$PATH\n"
+    socat = systemctl_calls.with_name("socat")
+    socat.write_text("#!/bin/sh\nexit 1\n")
+    socat.chmod(0o755)
+    shell(path + "\n".join(guard.stop_serving()))
+    later = systemctl_calls.read_text().partition(" sh -c ")[2].splitlines()[0]
+    shell(path + later.replace(";", r"\;"))  # as systemd 252 reads its transient unit again
+    assert systemctl_calls.read_text().splitlines()[-1] == "systemctl start keepalived"
+
+
 def test_starting_keepalived_removes_the_timer(systemctl_calls: Path) -> None:
     shell(f"PATH={systemctl_calls.parent}:$PATH\n" + "\n".join(guard.serve_again()))
     lines = systemctl_calls.read_text().splitlines()
