@@ -30,12 +30,12 @@ DAYS = 60  # before the end; drift reports a certificate 30 days before its end
 
 
 def renewal_layer(site: Site, machine: Machine) -> Layer:
-    """The timer and its script. The service holds a deploy's lock, so no deploy runs meanwhile.
+    """The timer and its script. The service holds a deploy's lock while it changes anything.
 
     A deploy that is refused prints the last word of the command as the holder.
     """
     flock = f"/usr/bin/flock --nonblock --conflict-exit-code 0 {lock.FILE}"
-    command = f"{flock} {SCRIPT} {lock.HOLDER}{NAME}@{machine.name}"
+    command = f"{SCRIPT} --lock {flock} {SCRIPT} {lock.HOLDER}{NAME}@{machine.name}"
     return renewal(site, renewal_script(site, machine), command)
 
 

@@ -20,7 +20,7 @@ GOAL_S = 40
 
 
 def await_end_of_pause(rig, plugs):
-    """Fencing pauses after planned work, such as a control plane's checks after its boot."""
+    """Fencing pauses after planned work, such as a deploy or a drill."""
     site = rig.declared(plugs.inventory)
     time.sleep(documents.settings(site, site.machines[0]).quiet_s)
 
@@ -98,6 +98,8 @@ def test_five_power_cuts(rig, writer, plugs, measure):
 
 
 def test_a_cut_cable_while_the_machine_keeps_writing(rig, writer, plugs, measure):
+    for name in rig.control_planes:  # the nightly check must not pause fencing
+        rig.root(name, "systemctl start homelab-renewal")
     plugs.arm()
     cut, began = writer.node(), time.time()
     rig.lab.cut(cut)
@@ -124,10 +126,7 @@ def test_a_dead_plug(rig, writer, plugs):
 
 
 def test_a_control_plane_that_leads_everything_loses_power(rig, writer, plugs, measure):
-    """In a rack of three machines, each node is a control plane.
-
-    It checks its certificates after the boot, which pauses fencing. The next test waits for that.
-    """
+    """In a rack of three machines, each node is a control plane."""
     dead = rig.control_planes[-1]
     writer.prefer(dead)
     try:

@@ -7,6 +7,13 @@
 set -eu
 pki=/etc/kubernetes/pki
 
+# `--lock COMMAND…`: before its first change, the script starts again by this command, which holds a
+# deploy's lock. That lock pauses fencing, so a check that finds nothing to do must not take it.
+locked=
+[ "${1:-}" != --lock ] || { shift; locked=$*; }
+# shellcheck disable=SC2086 # a command and its arguments
+take_lock() { [ -z "$locked" ] || exec $locked; }
+
 expires_within() { # SECONDS: whether a certificate that kubeadm renews expires within them
 	for f in "$pki"/apiserver*.crt "$pki"/front-proxy-client.crt "$pki"/etcd/[!c]*.crt; do
 		openssl x509 -noout -checkend "$1" -in "$f" >/dev/null || return 0
@@ -26,6 +33,7 @@ replace_damaged() {
 		etcd/server etcd/peer etcd/healthcheck-client; do
 		openssl x509 -noout -ext extendedKeyUsage -in "$pki/$name.crt" 2>/dev/null |
 			grep -q 'Extended Key Usage' && continue
+		take_lock
 		[ -e "$unfinished" ] || echo guarded >"$unfinished"
 		rm -f "$pki/$name.crt" "$pki/$name.key"
 		kubeadm init phase certs "$(echo "$name" | tr / -)" --config "$config"
@@ -33,6 +41,7 @@ replace_damaged() {
 	for name in admin controller-manager scheduler; do
 		file=/etc/kubernetes/$name.conf # its last line is the key
 		sed -n 's/^ *client-key-data: //p' "$file" | base64 -d | openssl pkey -noout 2>/dev/null && continue
+		take_lock
 		[ -e "$unfinished" ] || echo guarded >"$unfinished"
 		rm -f "$file"
 		kubeadm init phase kubeconfig "$name" --config "$config"
@@ -64,6 +73,7 @@ renew_kubelet() {
 	pem=/var/lib/kubelet/pki/kubelet-client
 	if [ ! -s /etc/kubernetes/kubelet.conf ] ||
 		! openssl x509 -noout -checkend 0 -in $pem-current.pem >/dev/null 2>&1; then
+		take_lock
 		rm -rf /etc/kubernetes/kubelet.conf $pem-*
 		kubeadm init phase kubeconfig kubelet --config "$config"
 		systemctl restart kubelet
@@ -72,11 +82,13 @@ renew_kubelet() {
 	# (LoadClientConfig in pkg/kubelet/certificate/bootstrap). The phase points the file to the
 	# rotated one; if kubelet has not written that yet, the next night's run does it.
 	grep -qs client-certificate-data /etc/kubernetes/kubelet.conf || return 0
+	take_lock
 	for _ in $(seq 30); do [ -e $pem-current.pem ] || sleep 1; done
 	kubeadm init phase kubelet-finalize all --config "$config"
 }
 
 step_aside() {
+	take_lock
 	take_turn
 	sh -c "$leave" || {
 		end_turn # this machine can wait, but the other one may have to renew its certificates
@@ -94,6 +106,7 @@ come_back() {
 unfinished=/var/lib/homelab/renewal-unfinished
 replace_damaged
 if expires_within 0 || grep -qsx expired "$unfinished"; then
+	take_lock
 	mode=expired # no request to the API or to etcd succeeds, so there is nothing to guard
 elif [ -e "$unfinished" ] || expires_within $((days * 86400)); then
 	mode=guarded

@@ -4,6 +4,8 @@ end-to-end tests renews them."""
 from __future__ import annotations
 
 import base64
+import fcntl
+import re
 import subprocess
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -15,9 +17,10 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import ExtendedKeyUsageOID
 
-from deploys.certificates.documents.renewal import FRAGMENTED_FROM
-from deploys.certificates.layers import defragment_script, renewal_script
+from deploys.certificates.documents.renewal import FRAGMENTED_FROM, SCRIPT
+from deploys.certificates.layers import defragment_script, renewal_layer
 from homelab.site.model import Site
+from operations import lock
 from operations.etcd import etcdctl
 from tests.unit.documents.document_sites import lab
 from tests.unit.operations.etcd_cluster import EtcdCluster
@@ -62,16 +65,20 @@ def sign(folder: Path, days: int) -> None:
 def run(
     folder: Path, days: int, damaged: str = "", instead: bytes = b"", site: Site | None = None
 ) -> subprocess.CompletedProcess[str]:
-    """The script on a machine without a cluster, so that every request to the API fails. The file
+    """The service on a machine without a cluster, so that every request to the API fails. The file
     ``damaged`` has the text ``instead``."""
     sign(folder, days)
     if damaged:
         (folder / damaged).write_bytes(instead)
     site = site or lab()
-    script = renewal_script(site, site.machines[0]).replace("/etc/kubernetes", str(folder))
+    script, *units = (one.text for one in renewal_layer(site, site.machines[0]).documents)
+    script = script.replace("/etc/kubernetes", str(folder))
     script = script.replace("/var/lib/homelab", str(folder))
     script = script.replace("/var/lib/kubelet", str(folder)).replace("/run/", f"{folder}/")
-    return subprocess.run(["sh", "-c", script], env={"PATH": f"{folder}:/usr/bin:/bin"}, text=True,
+    programs(folder, renew=script)
+    (command,) = re.findall(f"^ExecStart=(.*{SCRIPT}.*)", "".join(units), re.MULTILINE)
+    command = command.replace(SCRIPT, f"{folder}/renew").replace(lock.FILE, f"{folder}/lock")
+    return subprocess.run(command.split(), env={"PATH": f"{folder}:/usr/bin:/bin"}, text=True,
                           capture_output=True, check=False)  # fmt: skip
 
 
@@ -85,6 +92,30 @@ def programs(folder: Path, **scripts: str) -> None:
 def test_certificates_with_enough_time_are_left_alone(tmp_path: Path) -> None:
     done = run(tmp_path, 61)
     assert (done.returncode, done.stdout) == (0, "no certificate expires within 60 days\n")
+    assert not (tmp_path / "lock").exists(), "flock has created it, and the lock pauses fencing"
+
+
+@pytest.mark.parametrize(
+    ("days", "file", "text"),
+    [
+        (59, "", b""),
+        (-1, "", b""),
+        (200, "pki/apiserver.crt", b"half"),
+        (200, "admin.conf", b"half"),
+        (200, "kubelet.conf", b""),
+        (200, "kubelet.conf", b"client-certificate-data: LS0t"),
+        (200, "renewal-unfinished", b"guarded\n"),
+        (200, "curl.answer", b"etcd_mvcc_db_total_size_in_bytes 1e9\n"),
+    ],
+)
+def test_nothing_is_changed_while_a_deploy_has_the_lock(tmp_path, days, file, text):
+    programs(tmp_path, kubeadm="exit 3", kubectl="exit 3", curl="cat $0.answer", sleep=":")
+    with (tmp_path / "lock").open("w") as held:
+        fcntl.flock(held, fcntl.LOCK_EX)
+        assert run(tmp_path, days, file, text).returncode == 0
+    assert not file or (tmp_path / file).read_bytes() == text
+    assert subprocess.run([tmp_path / "renew"], env={"PATH": f"{tmp_path}:/usr/bin:/bin"},
+                          capture_output=True).returncode != 0  # fmt: skip
 
 
 def test_kubelet_is_pointed_to_the_certificate_that_it_rotates(tmp_path):
