@@ -45,7 +45,6 @@ def test_false_alarms_with_three_missed_adverts(
     other = sites.changed(rig, f"fall-{fall}", f"timings=_lab.timings.replace(advert_fall={fall})")
     assert deploy(rig, f"fall-{fall}", inventory=other).returncode == 0
     try:
-        # The power cut comes first: a minute after a boot, the renewal takes the deploy's lock.
         wait_until_healthy(rig)
         power = next(fault for fault in FAULTS if fault.name == "vip-holder-off")
         off = measure(rig, power, rig.unique(f"fall-{fall}-off")).seconds
