@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from homelab_tools.lab.daemon import Daemon
+from homelab_tools.lab.daemon import Daemon, thaw_below
 from homelab_tools.lab.disks import Disk
 from homelab_tools.lab.errors import LabError
 from homelab_tools.lab.faults import Lab, loss_rules, loss_tables, percent_error
@@ -88,6 +88,7 @@ class Containers(Lab):
         with suppress(LabError):  # it has no link
             at = self.cut(name)
         os.kill(pid, signal.SIGKILL)
+        thaw_below(f"{self.paths.cgroup}/{self.inspect(name)['Id']}")
         # Docker's call returns when the container has stopped. It also unfreezes a frozen one,
         # whose processes could not end otherwise.
         self.docker.act(self.container(name), "kill", fine=(409,))

@@ -12,7 +12,7 @@ from homelab_tools.lab import processes, vagrant_up
 from homelab_tools.lab.access import Settings
 from homelab_tools.lab.capabilities import container_capabilities
 from homelab_tools.lab.containers import Containers
-from homelab_tools.lab.daemon import Daemon
+from homelab_tools.lab.daemon import Daemon, thaw_below
 from homelab_tools.lab.disks import Disk
 from homelab_tools.lab.errors import LabError
 from homelab_tools.lab.faults import Lab
@@ -187,6 +187,7 @@ vagrant = vagrant_up.run  # a released name
 def remove(lab: Containers) -> None:
     """Remove all containers, volumes, the network and the image of a lab from its daemon."""
     for container in lab.docker.containers(label(lab.paths)):
+        thaw_below(f"{lab.paths.cgroup}/{container['Id']}")
         lab.docker.remove(container["Id"])
     filters = json.dumps({"name": [f"{lab.name}-"]})
     found = lab.docker.ask("GET", "/volumes", {"filters": filters})["Volumes"] or []

@@ -8,6 +8,7 @@ import os
 import shutil
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 
 from homelab_tools.lab import netns, processes
@@ -188,6 +189,18 @@ def weigh_cgroup(cgroup: str, weight: int = WEIGHT) -> Path:
     if (group / file).exists():  # not if the host's groups do not share processor time
         (group / file).write_text(str(weight * default))
     return group
+
+
+def thaw_below(cgroup: str) -> None:
+    """Thaw the groups inside a machine's control group. Docker thaws only that group itself.
+
+    In cgroup v1, a frozen process does not end by SIGKILL. runc freezes a container while it sets
+    its limits, and leaves it so if kubelet restarts at that moment.
+    """
+    for path, groups, _ in os.walk(CGROUPS / "freezer" / cgroup.lstrip("/")):
+        for group in groups:
+            with suppress(OSError):  # the group has ended
+                Path(path, group, "freezer.state").write_text("THAWED")
 
 
 def remove_cgroups(cgroup: str) -> int:
