@@ -108,7 +108,10 @@ def _units(view: View, observed: Observed) -> Iterator[Finding]:
         checked.add("kubelet.service")
     failed = (observed.facts.kernel.failed_units if observed.facts.kernel else None) or ()
     for unit in failed:
-        if unit not in checked:
+        # A restart of kubelet cancels the start of a container, whose scope then stays failed.
+        # kubelet starts another container, and the pod's status shows whether that runs.
+        is_container = unit.startswith(("cri-containerd-", "crio-")) and unit.endswith(".scope")
+        if unit not in checked and not is_container:
             yield _found(observed, "host.failed-unit", unit, "not failed", "failed")
 
 

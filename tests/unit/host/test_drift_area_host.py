@@ -182,6 +182,13 @@ def test_failed_units_that_other_rules_report_are_skipped() -> None:
     assert [f.subject for f in host.findings(of, observed)] == ["own.service"]
 
 
+def test_the_scope_of_a_container_that_did_not_start_is_no_drift():
+    scopes = ("cri-containerd-682b.scope", "crio-682b.scope", "crio-conmon-682b.scope")
+    others = ("crio-wipe.service", "session-4.scope")
+    findings = found(seen(replace(WHOLE, failed_units=scopes + others)))
+    assert {f.subject for f in findings} == set(others)
+
+
 def test_a_separate_balancer_is_not_expected_to_be_a_member() -> None:
     of = seen()
     observed = of.machine("b1")
