@@ -29,7 +29,8 @@ SERVE = f"echo 'enable server {OWN_BACKEND}/self' | {HAPROXY} || :"
 _fragment = partial(
     shell.fragment, "operations/guard.sh", is_balancer=IS_BALANCER, disarm=DISARM, serve=SERVE
 )
-STOP_SERVING = _fragment("disable_server", haproxy=HAPROXY, backend=OWN_BACKEND)
+_DISABLE = _fragment("disable_server", haproxy=HAPROXY, backend=OWN_BACKEND)
+STOP_SERVING = f"{_DISABLE}; sleep 1"
 # Longer than a gate. An upgrade may take longer. If the VIP then comes back, this does no harm:
 # HAProxy uses the other API servers.
 ALONE_S = 900
@@ -86,7 +87,7 @@ def stop_serving(*, keep_vip: bool = False) -> list[str]:
     later = quote(f"({SERVE}) && {IS_BALANCER} && systemctl start keepalived")
     script = _fragment(
         "stop_serving", timer=TIMER, alone_s=ALONE_S, come_back=later, resign=resign,
-        stop_serving=STOP_SERVING,
+        disable=_DISABLE,
     )  # fmt: skip
     return [line for line in script.splitlines() if line.strip()]
 

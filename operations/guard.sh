@@ -20,17 +20,20 @@ stop_serving() {
   if ${IS_BALANCER}; then
     ${DISARM}
     systemd-run --quiet --collect --unit=${TIMER} --on-active=${ALONE_S} sh -c ${COME_BACK}
-    ${RESIGN}
     # The others ask several times a second, and close the connections of its clients. These
     # connect again at once. Otherwise they would wait until the others notice the interruption.
-    ${STOP_SERVING}
+    ${DISABLE}
+    # A move of the VIP cuts all clients. If it came first, some would connect to this API server
+    # again, and be cut a second time.
+    ${RESIGN}
+    sleep 1
   fi
 }
 # Only if another one works: one line of the statistics is for the backend, the others for servers.
 # shellcheck disable=SC2046 # a number
 disable_server() {
   [ $(echo 'show stat' | ${HAPROXY} | grep -c '^api,.*,UP') -le 2 ] || \
-    { echo 'disable server ${BACKEND}/self' | ${HAPROXY} || :; sleep 1; }
+    echo 'disable server ${BACKEND}/self' | ${HAPROXY} || :
 }
 serve_again() {
   if ${IS_BALANCER}; then

@@ -72,6 +72,15 @@ def test_balancers_leave_an_api_server_only_if_another_one_works(
     assert "enable server self-alive/self" in (folder / "asked").read_text()
 
 
+def test_clients_that_the_vips_move_cuts_cannot_return_to_this_api_server(machine):
+    for name in ("systemctl", "systemd-run", "sleep"):
+        machine.program(name, f'#!/bin/sh\necho {name} "$@" >> /calls\n')
+    machine.program("socat", "#!/bin/sh\ncat >> /calls; printf 'api,%s,UP\\n' cp1 cp2 BACKEND\n")
+    machine.does("\n".join(guard.stop_serving()))
+    calls = machine.read("/calls").splitlines()
+    assert calls[-3:] == ["disable server self-alive/self", "systemctl stop keepalived", "sleep 1"]
+
+
 def test_a_machine_without_etcd_hands_over_the_vip_and_takes_it_back(machine: Machine) -> None:
     for name in ("systemctl", "systemd-run"):
         machine.program(name, f'#!/bin/sh\necho {name} "$@" >> /calls\n')
