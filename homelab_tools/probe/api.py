@@ -30,7 +30,10 @@ class UnknownError(Exception):
 class Api:
     """Sends requests over one TLS connection, and opens a new one after an error.
 
-    ``connect_timeout`` is for TCP and TLS, ``timeout`` for each response, in seconds.
+    ``connect_timeout`` is for TCP, ``timeout`` for each response, in seconds. TLS gets the longer
+    one, because a busy server answers a handshake as late as a request. A client that gave up
+    sooner would never connect, and add to the load. Kubernetes' clients wait 10 s for it:
+    TLSHandshakeTimeout in k8s.io/client-go/transport/cache.go.
     """
 
     def __init__(
@@ -77,6 +80,7 @@ class Api:
         try:
             plain = socket.create_connection((self.address, self.access.port), self.connect_timeout)
             plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            plain.settimeout(max(self.connect_timeout, self.timeout))
             try:
                 secure = self._context.wrap_socket(plain, server_hostname=self.access.name)
             except OSError:

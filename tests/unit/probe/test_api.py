@@ -7,6 +7,7 @@ import select
 import socket
 import ssl
 import threading
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -52,7 +53,7 @@ def identity() -> tuple[str, str]:
 
 
 @contextmanager
-def serving(identity: tuple[str, str], folder: Path, *answers: str) -> Iterator[Api]:
+def serving(identity: tuple[str, str], folder: Path, *answers: str, busy_s=0) -> Iterator[Api]:
     """An API server that accepts one connection for each answer. For an empty answer, it closes
     the connection after the request."""
     (folder / "both.pem").write_text("\n".join(identity))
@@ -63,6 +64,7 @@ def serving(identity: tuple[str, str], folder: Path, *answers: str) -> Iterator[
     def serve() -> None:
         for answer in answers:
             plain, _ = listener.accept()
+            time.sleep(busy_s)
             with context.wrap_socket(plain, server_side=True) as connection:
                 receive(connection)
                 connection.sendall(answer.encode())
@@ -123,6 +125,12 @@ def test_an_error_says_whether_the_request_may_have_been_executed(
 ) -> None:
     with serving(identity, tmp_path, answer) as api, pytest.raises(error):
         api.request("POST", "/", {})
+
+
+def test_a_handshake_may_take_as_long_as_a_response(identity, tmp_path):
+    with serving(identity, tmp_path, http("200 OK", '{"a": 1}'), busy_s=1) as api:
+        api.connect_timeout, api.timeout = 0.5, 30
+        assert api.request("GET", "/") == {"a": 1}
 
 
 def test_a_request_without_a_server_was_never_sent(identity: tuple[str, str]) -> None:
