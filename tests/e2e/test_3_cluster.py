@@ -133,6 +133,14 @@ def test_the_audit_log_names_user_and_action(rig: Rig, cluster: Cluster) -> None
     assert any(count not in ("", "0") for count in found), found
 
 
+def test_the_labs_containerd_has_the_deploys_settings_and_its_own(rig):
+    if rig.site.kubernetes.runtime != "containerd":
+        pytest.skip("only with containerd")
+    running = rig.root(rig.control_planes[0], "crictl info")
+    assert '"SystemdCgroup": true' in running
+    assert '"statsCollectPeriod": "30s"' in running  # homelab_tools/lab/node/container.sh
+
+
 def test_jobs_and_logins_lack_the_weight_of_the_machines_services(rig):
     machine = rig.control_planes[0]
 

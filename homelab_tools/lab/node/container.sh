@@ -42,3 +42,18 @@ done
 # The short sleeps of Go programs otherwise cost five machines half a core of a slow VM.
 mkdir -p /usr/lib/systemd/system.conf.d
 printf '[Manager]\nTimerSlackNSec=4ms\n' >/usr/lib/systemd/system.conf.d/lab.conf
+
+# containerd asks each container for its CPU time every second, which costs five machines a sixth
+# of a slow core. It reads only the files that its configuration imports, so this one imports the
+# deploy's: https://github.com/containerd/containerd/blob/v2.4.2/docs/cri/config.md
+cat >/usr/lib/containerd-lab.toml <<'END'
+version = 3
+imports = ["/etc/containerd/config.toml"]
+
+[plugins.'io.containerd.cri.v1.runtime']
+  stats_collect_period = "30s"
+END
+cat >>/usr/lib/systemd/system/containerd.service.d/lab.conf <<'END'
+ExecStart=
+ExecStart=/usr/local/bin/containerd --config /usr/lib/containerd-lab.toml
+END

@@ -39,6 +39,9 @@ AGENT = ("clang-19", "bpftool", "iproute2", "iptables", "ipset", "kmod", "ca-cer
 UNUSED = ("usr/include", "usr/lib/gcc", "usr/lib/x86_64-linux-gnu/perl", "usr/share", "var/cache")
 BPF = "var/lib/cilium/bpf"
 COMPILER = Path(__file__).with_name("source") / "clang.sh"
+# A node has a fraction of a core, so each garbage collection delays the API's answers. This trades
+# memory for fewer of them, as far as a VM of the lab has it: https://go.dev/doc/gc-guide#GOGC
+ENVIRONMENTS = {"kube-apiserver": ["GOGC=400", "GOMEMLIMIT=1200MiB"], "etcd": ["GOGC=400"]}
 
 
 def write(wanted: Artefact, sources: Sources, bundle: Path, arch: str) -> None:
@@ -52,7 +55,8 @@ def write(wanted: Artefact, sources: Sources, bundle: Path, arch: str) -> None:
     recipe.fill(root)
     dest = bundle / wanted.path
     dest.parent.mkdir(parents=True, exist_ok=True)
-    image(root, dest, wanted.reference, arch, {"Env": [PATH], **recipe.config})
+    environment = [PATH, *ENVIRONMENTS.get(name, ())]
+    image(root, dest, wanted.reference, arch, {"Env": environment, **recipe.config})
     shutil.rmtree(root)
 
 
