@@ -88,7 +88,7 @@ class Containers(Lab):
         with suppress(LabError):  # it has no link
             at = self.cut(name)
         os.kill(pid, signal.SIGKILL)
-        thaw_below(f"{self.paths.cgroup}/{self.inspect(name)['Id']}")
+        thaw_below(self.inspect(name)["Id"])
         # Docker's call returns when the container has stopped. It also unfreezes a frozen one,
         # whose processes could not end otherwise.
         self.docker.act(self.container(name), "kill", fine=(409,))

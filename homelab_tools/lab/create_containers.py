@@ -141,6 +141,7 @@ def forget_killed(lab: Containers) -> None:
     for container in lab.docker.containers(label(lab.paths)):
         name = container["Labels"]["homelab.machine"]
         if name not in wanted or container["State"] == "created":
+            thaw_below(container["Id"])
             lab.docker.remove(container["Id"])
             wanted.add(name)
     for name in wanted:
@@ -187,7 +188,7 @@ vagrant = vagrant_up.run  # a released name
 def remove(lab: Containers) -> None:
     """Remove all containers, volumes, the network and the image of a lab from its daemon."""
     for container in lab.docker.containers(label(lab.paths)):
-        thaw_below(f"{lab.paths.cgroup}/{container['Id']}")
+        thaw_below(container["Id"])
         lab.docker.remove(container["Id"])
     filters = json.dumps({"name": [f"{lab.name}-"]})
     found = lab.docker.ask("GET", "/volumes", {"filters": filters})["Volumes"] or []

@@ -191,16 +191,18 @@ def weigh_cgroup(cgroup: str, weight: int = WEIGHT) -> Path:
     return group
 
 
-def thaw_below(cgroup: str) -> None:
+def thaw_below(container_id: str) -> None:
     """Thaw the groups inside a machine's control group. Docker thaws only that group itself.
 
     In cgroup v1, a frozen process does not end by SIGKILL. runc freezes a container while it sets
     its limits, and leaves it so if kubelet restarts at that moment.
     """
-    for path, groups, _ in os.walk(CGROUPS / "freezer" / cgroup.lstrip("/")):
-        for group in groups:
-            with suppress(OSError):  # the group has ended
-                Path(path, group, "freezer.state").write_text("THAWED")
+    # The host's own daemon names it docker/ID or system.slice/docker-ID.scope.
+    for machine in CGROUPS.glob(f"freezer/*/*{container_id}*"):
+        for path, groups, _ in os.walk(machine):
+            for group in groups:
+                with suppress(OSError):  # the group has ended
+                    Path(path, group, "freezer.state").write_text("THAWED")
 
 
 def remove_cgroups(cgroup: str) -> int:
