@@ -23,8 +23,8 @@ stop_serving() {
     # The others ask several times a second, and close the connections of its clients. These
     # connect again at once. Otherwise they would wait until the others notice the interruption.
     ${DISABLE}
-    # A move of the VIP cuts all clients. If it came first, some would connect to this API server
-    # again, and be cut a second time.
+    # A move of the VIP cuts all clients. It comes second, because keepalived takes a second to end:
+    # in this order both cuts fall within about one of the others' checks.
     ${RESIGN}
     sleep 1
   fi

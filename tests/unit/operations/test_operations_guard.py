@@ -72,7 +72,7 @@ def test_balancers_leave_an_api_server_only_if_another_one_works(
     assert "enable server self-alive/self" in (folder / "asked").read_text()
 
 
-def test_clients_that_the_vips_move_cuts_cannot_return_to_this_api_server(machine):
+def test_the_api_server_is_disabled_just_before_the_vip_moves(machine):
     for name in ("systemctl", "systemd-run", "sleep"):
         machine.program(name, f'#!/bin/sh\necho {name} "$@" >> /calls\n')
     machine.program("socat", "#!/bin/sh\ncat >> /calls; printf 'api,%s,UP\\n' cp1 cp2 BACKEND\n")
