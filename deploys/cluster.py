@@ -21,6 +21,7 @@ from deploys.host import phases as host
 from deploys.host_settings import phases as host_settings
 from deploys.kubeadm import phases as kubeadm
 from deploys.membership import phases as membership
+from deploys.membership import switches
 from deploys.mirrors import phases as mirrors
 from deploys.networking import phases as networking
 from deploys.notify import phases as notify
@@ -36,6 +37,7 @@ from deploys.upgrade import phases as upgrade
 from operations.phase import perform
 
 PHASES = (
+    switches.check,
     storage.check,
     backup.check,
     kubeadm.check,

@@ -6,11 +6,12 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from deploys.backup import timers
+from deploys.fencing import documents as fencing
 from deploys.notify.documents import DRIFT, RECEIVER
 from deploys.storage.documents import RULES
 from deploys.unattended.documents import PACKAGE
 from homelab.documents.job import UNITS
-from homelab.site import derived
+from homelab.site import derived, power_switches
 from homelab.site.model import Site
 from operations.running import Running
 
@@ -52,6 +53,9 @@ PROTECTIONS = (
                lambda running: any(one.had_health_check for one in running.identities.values())),
     Protection("wireguard", "encrypts the pods' traffic", "wireguard=True in Kubernetes(…)",
                derived.has_wireguard, "/sys/class/net/cilium_wg0"),
+    # switches.py notices the loss of one line among several.
+    Protection("fencing", "fences dead nodes", "power=… in any Machine(…)",
+               power_switches.declared, fencing.PACKAGE),
 )
 # fmt: on
 

@@ -10,7 +10,7 @@ from deploys.membership.protections import PROTECTIONS
 from deploys.membership.request import read_request
 from facts.kubernetes.etcd import Etcd
 from facts.kubernetes.nodes import Nodes
-from homelab.site import Machine, derived
+from homelab.site import Machine, PowerSwitch, derived
 from tests.unit.documents.document_sites import READER
 from tests.unit.membership.worlds import (
     BACKUP,
@@ -226,6 +226,7 @@ def test_a_reset_does_not_overlook_the_macs_of_another_box(released):
 GUARDED = RACK.replace(
     backup=BACKUP.replace(volumes=True), notify="notify", reader=READER, updates="Sat 02:00-05:00",
     kubernetes=RACK.kubernetes.replace(wireguard=True), health_check="./check.sh",
+    machines=changed(RACK, "x4", power=PowerSwitch(agent="shelly", address="192.168.0.9")).machines,
 )  # fmt: skip
 LOST = {
     "backup": {"backup": None},
@@ -236,13 +237,15 @@ LOST = {
     "audit_log": {"kubernetes": GUARDED.kubernetes.replace(audit_log=False)},
     "health_check": {"health_check": None},
     "wireguard": {"kubernetes": RACK.kubernetes},
+    "fencing": {"machines": RACK.machines},
 }
 
 
 @pytest.mark.parametrize("name", [one.name for one in PROTECTIONS])
 def test_a_protection_ends_only_by_its_flag(name):
     released = name != "health_check"  # a release has left no trace of that one
-    world = World(GUARDED, released=released, lines={"x1": ["@path /sys/class/net/cilium_wg0"]})
+    paths = ("/sys/class/net/cilium_wg0", "/usr/local/lib/homelab/homelab_fencing")
+    world = World(GUARDED, released=released, lines={"x1": [f"@path {one}" for one in paths]})
     site = GUARDED.replace(**LOST[name])
     assert world.problems(GUARDED) == []
     for command in ("deploy", "restore"):
