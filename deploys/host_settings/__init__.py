@@ -1,5 +1,6 @@
 """The owner's packages, sysctls, modules and files (docs/operate/hosts.md).
 
 A machine saves each file and sysctl before the deploy first changes it, and puts it back when it
-is no longer declared. Packages and modules stay, because something may use them.
+is no longer declared, unless somebody else has changed it since. Packages and modules stay, because
+something may use them.
 """

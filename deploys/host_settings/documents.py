@@ -18,6 +18,7 @@ from operations.step import step_script
 
 LAYER = "host-settings"
 STATE = "/var/lib/homelab/host-settings"
+ORIGINALS = "/var/lib/homelab/originals"  # of files that the owner has taken over
 SYSCTL_CONF = "/etc/sysctl.d/zz-homelab-host.conf"  # the last name wins: sysctl.d(5)
 MODULES_CONF = "/etc/modules-load.d/homelab-host.conf"
 REMAINS = Layer(LAYER, (), absent=(STATE,))  # only read: remove_script() does the work
@@ -89,12 +90,28 @@ def remove_script() -> str:
     return step_script(_undo([], []), _restart(Host()), f"rm -rf {APPLIED}/{LAYER} {STATE}")
 
 
+def preview_script(host: Host | None) -> str:
+    """Return the script that prints what :func:`prepare_script` would undo, or without a ``host``
+    :func:`remove_script`. It changes nothing."""
+    host = host or Host()
+    paths = [file.path for file in host.files]
+    return _records() + shell.script(f"{PROGRAMS}/preview.sh", paths=paths, names=host.sysctls)
+
+
 def secret_copy(path: str) -> str:
     return f"{STATE}/files/{path.replace('/', '%')}/secret"
 
 
 def _undo(paths: list[str], names: list[str]) -> str:
-    return shell.script(f"{PROGRAMS}/undo.sh", state=STATE, paths=paths, names=names)
+    undo = shell.script(f"{PROGRAMS}/undo.sh", paths=paths, names=names, originals=ORIGINALS)
+    return _records() + undo
+
+
+def _records() -> str:
+    own, applied = (SYSCTL_CONF, MODULES_CONF), f"{APPLIED}/{LAYER}"
+    return shell.script(
+        f"{PROGRAMS}/records.sh", state=STATE, applied=applied, conf=SYSCTL_CONF, own=own
+    )
 
 
 def _restarts(host: Host) -> list[str]:

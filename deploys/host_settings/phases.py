@@ -61,6 +61,7 @@ def install(run: Run, machine: Machine) -> None:
                 layer=layer,
                 secrets=secrets,
                 reasons=reasons,
+                declared=host,
             )
     elif run.differs(machine, documents.REMAINS):
         operations.remove(name="Host settings: put back sysctls and files")

@@ -74,6 +74,12 @@ FILES = {
     "/etc/kubernetes/* /etc/cni/* /opt/cni/* /etc/default/kubelet /var/lib/kubelet/config.yaml "
     "/var/lib/kubelet/kubeadm-flags.env /var/lib/kubelet/pki/* /var/lib/kubelet/pods/* "
     "/var/lib/etcd/* /var/lib/calico/*": "it belongs to Kubernetes, which the deploy configures",
+    # A file beside the volumes' folders is harmless, so only the folders are refused.
+    "/var/lib/local-path /var/lib/local-path/pvc-* /var/lib/local-path/*/*":
+        "pods control a volume's folder, and on a reinstalled machine the file would hide that the "
+        "volume's data is missing",
+    "/var/lib/rook /var/lib/rook/*/* /var/lib/longhorn /var/lib/longhorn/*/* /var/openebs/*/* "
+    "/var/lib/kubelet/plugins/kubernetes.io/*": "its folder holds the data of volumes",
     "/etc/containerd/certs.d/* /etc/containers/registries.conf*":
         "the deploy configures registries from kubernetes.mirrors",
     "/etc/containerd/* /etc/containers/* /etc/crio/* /etc/crictl.yaml /var/lib/containerd/* "

@@ -2,6 +2,8 @@
 
 import hashlib
 
+import pytest
+
 from deploys.host_settings import documents
 from homelab.site import load_site
 from tests.plan import answers, plans
@@ -82,3 +84,17 @@ def test_an_unknown_sysctl_stops_the_run_before_any_change(tmp_path):
     run = pyinfra(tmp_path, site, found, *plans.DRY)
     assert run.errors[1].startswith("x99-1: host.sysctls: its kernel has no vm.swappiness")
     assert run.code == 1
+
+
+@pytest.mark.parametrize("flags", [plans.DRY, ("-y",)], ids=["plan", "deploy"])
+def test_each_path_that_is_no_longer_declared_is_named_once(tmp_path, flags):
+    site = inventory(tmp_path, "lab")
+    found = answers.declared(load_site(site))
+    found["cp1"].insert(0, (f"sha256sum {COPY}", f"{DIGEST}  {COPY}"))
+    edit(found, "cp3", "L host-settings", f"L host-settings\nU {documents.STATE}")
+    for name, said in (("cp2", "delete /etc/motd"), ("cp3", "leave /srv/notes")):
+        found[name].insert(0, ('echo "${action?} $path"', said))
+    run = pyinfra(tmp_path, site, found, *flags)
+    assert run.code == 0, run.err[-3000:]
+    assert run.err.count("cp2: /etc/motd is no longer declared: the deploy deletes it") == 1
+    assert run.err.count("cp3: /srv/notes is no longer declared: the deploy leaves it") == 1

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Loads the modules, which may bring sysctls. Then saves and sets the sysctls; see undo.sh.
+# Loads the modules, which may bring sysctls. Then saves and sets the sysctls; see records.sh.
 : "${state?}" "${conf?}" "${names?}" "${modules?}"
 for module in $modules; do modprobe "$module"; done
 for name in $names; do

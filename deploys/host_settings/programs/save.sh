@@ -17,6 +17,12 @@ for path in $paths; do
 		[ ! -f "$scratch/before" ] || sync "$scratch/before"
 		mv -T "$scratch" "$saved"
 	fi
+	# Both texts, because the run may end before or after the file is replaced.
+	{
+		! is_ours "$path" "$saved" || hash_of "$path"
+		hash_of "$STAGE$path"
+	} >"$saved/written.new"
+	mv -f "$saved/written.new" "$saved/written"
 	folder=${path%/*}
 	until exists "$folder"; do
 		echo "$folder" >>"$state/folders"

@@ -119,3 +119,8 @@ def test_all_that_the_deploy_sets_is_refused(runtime):
     assert [name for name in names if not host_owners.of_sysctl(site, name)] == []
     unwanted = (*software.FIREWALLS, *software.DOCKER, *packages.NOT_FROM_APT, *software.CLOCKS)
     assert [name for name in unwanted if not host_owners.reason(host_owners.PACKAGES, name)] == []
+
+
+@pytest.mark.parametrize("path", ["/var/lib/local-path/README", "/var/lib/kubelet/seccomp/a.json"])
+def test_a_file_beside_the_volumes_is_accepted(path):
+    assert not host_owners.of_file(path)

@@ -5,7 +5,7 @@ import os
 import pytest
 from pyinfra.operations.apt import APT_UPDATE_FILENAME
 
-from deploys.host_settings import documents, preflight
+from deploys.host_settings import documents, preflight, undoing
 from facts.host.hardware import Sensors
 from facts.layer import Layers, differences, parse
 from homelab.site import Host, HostFile
@@ -180,3 +180,96 @@ def test_iscsi_disks_are_no_hardware_of_the_machine(machine):
     for iscsi, disks in ((False, ["sda", "sdb"]), (True, ["sda"])):
         read = Sensors().process(machine.does(Sensors().command(iscsi)).splitlines())
         assert [name.removeprefix("/dev/") for name in read.unmonitored] == disks
+
+
+OURS = ("/etc/link", "/etc/new/deep/key", "/etc/new/run", "/etc/old.conf")
+both_releases = pytest.mark.parametrize("released", [False, True])
+
+
+def applied(machine, host, released):
+    """Release 0.4.0 left the same records, without the hashes of what it wrote."""
+    assert apply(machine, host).code == 0
+    if released:
+        machine.does(f"rm -f {documents.STATE}/files/*/written")
+
+
+def preview(machine, host=None):
+    return [*undoing.warnings(machine.does(documents.preview_script(host)))]
+
+
+@both_releases
+def test_the_preview_names_each_path_and_changes_nothing(machine, host, released):
+    assert preview(machine) == []
+    before = machine.does(STATE)
+    applied(machine, host, released)
+    during = machine.does(STATE)
+    assert preview(machine, host) == []
+    said = preview(machine)
+    assert [line.split()[0] for line in said] == [*OURS]
+    assert ["deletes it" in line for line in said] == [False, True, True, False]
+    assert machine.does(STATE) == during
+    machine.does(documents.remove_script())
+    assert machine.does(STATE) == before
+
+
+@both_releases
+@pytest.mark.parametrize("path", OURS)
+@pytest.mark.parametrize(
+    "change", ["echo edit >>{0}", "cp {0} /tmp/same; ln -sf /tmp/same {0}", "rm {0}; mkdir {0}"]
+)
+def test_a_file_that_the_owner_has_changed_stays(machine, host, change, path, released):
+    applied(machine, host, released)
+    machine.does(change.format(path))
+    look = f"stat -c '%F %a' {path}; [ -d {path} ] || cat {path}"
+    edited = machine.does(look)
+    said = preview(machine)
+    machine.does(documents.remove_script())
+    assert machine.does(look) == edited
+    (line,) = (one for one in said if "leaves it" in one)
+    assert line.startswith(f"{path} ")
+    assert ("try-restart old" in restarts(machine)) == (path != "/etc/old.conf")
+    if path == "/etc/old.conf":
+        assert machine.read(line.split()[-1]) == "Debian's\n"
+    assert not wrong(machine, documents.REMAINS)
+
+
+@both_releases
+def test_another_file_on_a_disk_that_was_mounted_later_stays(machine, host, released):
+    applied(machine, host, released)
+    machine.does("mount -t tmpfs none /etc/new; echo photos >/etc/new/run")
+    assert apply(machine, host.replace(files=())).code == 0
+    assert machine.does("stat -f -c %T /etc/new") == "tmpfs\n"
+    assert machine.does("cat /etc/new/run") == "photos\n"
+
+
+@both_releases
+@pytest.mark.parametrize("installed", [False, True])
+def test_either_text_of_an_unfinished_change_is_ours(machine, host, installed, released):
+    before = machine.does(STATE)
+    applied(machine, host, released)
+    for text in ("second\n", "third\n"):
+        files = (one.replace(content=text, secret_file=None) for one in host.files)
+        new = Host(sysctls={TTL: "999"}, files=tuple(files))  # the kernel refuses that
+        if installed and text == "second\n":
+            assert apply(machine, new).code
+        else:
+            prepare(machine, new)
+    machine.does(documents.remove_script())
+    assert machine.does(STATE) == before
+
+
+def test_a_removal_that_was_killed_takes_the_original_for_no_edit(machine, host):
+    applied(machine, host, False)
+    machine.does(f"cp -a --remove-destination {documents.STATE}/files/%etc%link/before /etc/link")
+    machine.write("/etc/old.conf", "Debian's\n", 0o640)
+    assert not [line for line in preview(machine) if "leaves it" in line]
+
+
+@both_releases
+def test_a_sysctl_that_the_owner_has_set_since_stays(machine, host, released):
+    memory = machine.does(f"sysctl {MEMORY}")
+    applied(machine, host, released)
+    machine.does(f"sysctl {TTL}=99")
+    assert [line.split()[0] for line in preview(machine) if "leaves it" in line] == [TTL]
+    machine.does(documents.remove_script())
+    assert machine.does(f"sysctl {TTL} {MEMORY}") == f"{TTL} = 99\n{memory}"

@@ -39,6 +39,8 @@ CASES: list[Case] = [
         for path in (
             *("etc/motd", "/etc/../usr/bin/sh", "/etc/a b", "/etc/ssl/", "/etc//hosts"),
             *("/run/x", "/etc/sysctl.d/99-own.conf", "/root/.ssh/authorized_keys"),
+            *("/var/lib/local-path/pvc-1_a_b/config.yaml", "/var/lib/local-path/.homelab/lock"),
+            *("/var/lib/rook/mon-a/keyring", "/var/lib/longhorn/replicas/a/volume.meta"),
             "/etc/systemd/system/kubelet.service.d/own.conf",
         )
     ),
