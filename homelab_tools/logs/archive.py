@@ -33,9 +33,10 @@ Part = tuple[dict[str, str], list[str]]  # texts by their file's name, and what 
 STATUS_S = 20
 DRIFT_WAITS = 3  # drift needs three round trips
 REVEALS = """\
-Secrets are hidden by their known values and by their shapes, which can miss one. The archive still
-has the names of machines, users, files, pods and images, domains, IP and MAC addresses, serial
-numbers, and the changed lines of configuration files. Read it before you share it."""
+Log entries about your applications keep only names and known causes. Other secrets are hidden by
+their known values and by their shapes, which can miss one. The archive still has the names of
+machines, users, files, pods and images, domains, IP and MAC addresses, serial numbers, and the
+changed lines of configuration files. Read it before you share it."""
 
 
 def collect(

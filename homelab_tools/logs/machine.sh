@@ -14,9 +14,9 @@ system() {
 journal() { # MATCH...: also of earlier boots
 	journalctl --quiet --no-pager --no-hostname --output=short-iso-precise --lines="$lines" "$@"
 }
-pods() { # NAME: from the disk, because the API may be down. find follows no link.
+pods() { # NAMES CONTAINERS, both patterns: from the disk, as the API may be down. find follows no link.
 	# kubelet renames a full log to 0.log.TIME, and compresses only older ones.
-	[ ! -d /var/log/pods ] || find /var/log/pods -mindepth 3 -maxdepth 3 -type f \
-		-path "/var/log/pods/kube-system_$1-*" \( -name '*.log' -o -name '*.log.*[0-9]' \) \
+	[ ! -d /var/log/pods ] || find /var/log/pods -maxdepth 3 -type f -regextype posix-extended \
+		-regex "/var/log/pods/kube-system_($1)_[^/]+/($2)/[^/]+[.]log([.].*[0-9])?" \
 		-exec tail -v -n "$lines" {} +
 }

@@ -14,6 +14,7 @@ import shlex
 from homelab import shell
 from homelab.site import Machine, Site, derived
 from homelab_tools import ssh
+from homelab_tools.logs import foreign, own_pods
 from homelab_tools.status import read
 from operations.conditions import machine_sound
 from operations.post_mortem import post_mortem_script
@@ -30,10 +31,9 @@ JOURNALS = {
     # journalctl fails if it gets only patterns, and none of them matches
     "jobs": ("-u", "homelab-*", "-u", "homelab-backup"),
 }
-PODS = (
-    *("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"),
-    *("kube-proxy", "coredns", "cilium", "calico"),
-)
+# These programs read the pods' specifications, and quote them when something fails. etcd logs the
+# size of a value instead of the value.
+QUOTING = ("kubelet", "runtime", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
 END = "@@end"
 LOGIN_S = 15  # to log in, and to send the answers
 
@@ -58,6 +58,8 @@ def collect(
                 missing.append(f"{name}: its command failed with exit code {end[1]}")
         else:
             missing.append(f"{name}: {reply.failure or f'not complete after {seconds} s'}")
+        if name.removesuffix(".log") in QUOTING:
+            text = foreign.hide(text, own_pods.pattern(site), lines)
         if text:
             texts[name] = text
     return texts, missing
@@ -76,7 +78,8 @@ def _answer(name: str, reply: ssh.Reply) -> str:
 def _commands(site: Site, machine: Machine, lines: int) -> dict[str, str]:
     calls = {"system.txt": ["system"]}
     calls |= {f"{name}.log": ["journal", *matches] for name, matches in JOURNALS.items()}
-    calls |= {f"{name}.log": ["pods", name] for name in PODS}
+    for name, pods in own_pods.in_kube_system(site).items():
+        calls[f"{name}.log"] = ["pods", pods, own_pods.CONTAINERS]
     functions = shell.script("homelab_tools/logs/machine.sh", lines=lines)
     commands = {name: functions + shlex.join(call) for name, call in calls.items()}
     if derived.is_node(machine):

@@ -26,12 +26,6 @@ SHAPES = [
         r'(?i)((?:password|secret|token|key)\\+"\s*:\s*).+',  # JSON in a quoted string
     )
 ]
-# kubelet quotes a pod's commands and variables when a probe, a hook or a start fails: ExecSync in
-# k8s.io/cri-client/pkg/remote_runtime.go.
-OF_PODS = re.compile(
-    r"(?<= cmd=)\[.*|(?<=command timed out: ).*(?= timed out after)|(?<=&Container\{).*"
-    r"|(?<=command ')(?s:.{1,8000}?)(?=' exited with)"
-)
 # A cause follows these words, not a token. MARK keeps without_secrets from matching them.
 BEFORE_CAUSE = re.compile(r"failed to fetch (\w+ )?token(?=: )|invalid bearer(?= token\b)")
 MARK = "\ue000"
@@ -55,7 +49,7 @@ class Redactor:
         for value in self.values:
             if value in text:
                 text = _without(value, text)
-        marked = BEFORE_CAUSE.sub(rf"\g<0>{MARK}", OF_PODS.sub(HIDDEN, text))
+        marked = BEFORE_CAUSE.sub(rf"\g<0>{MARK}", text)
         text = URL.sub(self._url, without_secrets(marked).replace(MARK, ""))
         for shape in SHAPES:
             text = shape.sub(rf"\1{HIDDEN}", text)

@@ -70,10 +70,6 @@ SHAPED = {
     "a variable": ("RESTIC_PASSWORD={}", "oldword"),
     "a flag": ("fence_ipmilan --password {}", "flagword"),
     "quoted JSON": (r'msg="{{\"password\":\"{}\"}}"', "jsonword"),
-    "a probe's command": ('"ExecSync cmd failed" cmd=["redis-cli","-a","{}"]', "probeword"),
-    "a slow probe": (r"command timed out: \"redis-cli -a {}\" timed out after 1s", "slowword"),
-    "a hook's script": ("command 'sh -c :\n\tmysql -p{} --token=a' exited with 1", "hookword"),
-    "a pod's variable": ("&Container{{EnvVar{{Name:PW,Value:{},}},}} start failed", "specword"),
 }
 FILES = {
     ".homelab/rack/restic.env": "RESTIC_PASSWORD='{}'\nexport VOLUMES_PASSWORD={} # short\n"

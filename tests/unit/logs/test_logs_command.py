@@ -91,7 +91,7 @@ def log(machine, unit, text):
 def test_on_a_bad_day_the_archive_has_the_rest_and_no_secret(workstation, machine):
     text = "".join(f"{line}\n" for _, line, _ in PLANTED)
     start_journal(machine)
-    log(machine, "kubelet", text)
+    log(machine, "haproxy", text)
     log(machine, "homelab-volumes", "a job has failed")
     log(machine, "my-application", "of an application")
     machine.write(ETCD, f"{text}end of etcd\n")
@@ -106,8 +106,8 @@ def test_on_a_bad_day_the_archive_has_the_rest_and_no_secret(workstation, machin
 
     everything = "".join([*files.values(), said.err])
     assert [kind for kind, _, secret in PLANTED if secret in everything] == []
-    assert "end of kubelet" in files["machines/n1/kubelet.log"]
-    assert "it said (hidden) twice" in files["machines/n1/kubelet.log"]
+    assert "end of haproxy" in files["machines/n1/haproxy.log"]
+    assert "it said (hidden) twice" in files["machines/n1/haproxy.log"]
     assert "end of etcd" in files["machines/n1/etcd.log"]
     assert "rotated" in files["machines/n1/etcd.log"]
     assert "a job has failed" in files["machines/n1/jobs.log"]
@@ -129,6 +129,25 @@ def test_on_a_bad_day_the_archive_has_the_rest_and_no_secret(workstation, machin
         assert "Missing: drift: answers of " in told
         assert "Missing: n1" not in told
         assert "IP and MAC addresses" in told
+
+
+def test_what_the_clusters_programs_quote_from_applications_is_hidden(workstation, machine):
+    entry = 'E0104 10:00:05.000000 1 a.go:1] "Hook failed" err="redis-cli -a plumjam" pod="shop/db"'
+    start_journal(machine)
+    for unit in ("kubelet", "containerd", "crio"):
+        log(machine, unit, entry)
+    planes = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
+    for name in planes:
+        file = f"/var/log/pods/kube-system_{name}-n1_1/{name}/0.log"
+        machine.write(file, f"2027-01-04T10:00:05.1Z stderr F {entry}\n")
+    for folder in ("etcd-backup_1/etcd", "etcd-n1_1/debugger-bcdfg", "coredns-mine_1/coredns"):
+        machine.write(f"/var/log/pods/kube-system_{folder}/0.log", "plumjam\n")
+
+    files = workstation.unpack(workstation.run())
+
+    assert [name for name, text in files.items() if "plumjam" in text] == []
+    for name in ("kubelet", "runtime", *planes):
+        assert '"Hook failed" err="(hidden)" pod="shop/db"' in files[f"machines/n1/{name}.log"]
 
 
 def test_a_program_that_hangs_or_fails_costs_only_its_own_log(workstation, machine):
