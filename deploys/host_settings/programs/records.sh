@@ -13,15 +13,16 @@
 is_in() { case " $2 " in *" $1 "*) ;; *) return 1 ;; esac; }
 exists() { [ -e "$1" ] || [ -L "$1" ]; }
 is_plain() { [ -f "$1" ] && [ ! -L "$1" ]; }
+# ps must not show the result in a program's arguments: a password can be guessed from it.
 hash_of() { sha256sum <"$1" | cut -c-64; }
 was_applied() {
 	[ -f "$applied" ] && is_plain "$1" &&
-		cut -d' ' -f1,5 "$applied" | grep -qxF "$(hash_of "$1") $1"
+		is_in "$(hash_of "$1")=$1" "$(awk '{ printf "%s=%s ", $1, $5 }' "$applied")"
 }
 # is_ours PATH RECORD: the deploy wrote the text that is at PATH.
 is_ours() {
-	is_plain "$1" &&
-		{ grep -qsxF "$(hash_of "$1")" "$2/written" || cmp -s "$1" "$2/secret" || was_applied "$1"; }
+	is_plain "$1" || return 1
+	hash_of "$1" | grep -qsxFf - "$2/written" || cmp -s "$1" "$2/secret" || was_applied "$1"
 }
 is_same() {
 	if [ -L "$1" ]; then
