@@ -17,8 +17,10 @@ from facts.kubernetes.managed import inventory_of
 from facts.platform import INSTALLED
 from facts.questions import answers
 from facts.record import Reading, mark_unread, parse_output
+from homelab.documents import keep_data
 from homelab.paths import ARGO_CD_NAMESPACE
 from homelab.program import python_command
+from homelab.site.gitops import FLUX
 
 # The namespace, and the name of each object, as `flux bootstrap` has them: repositories use them.
 NAME = "flux-system"
@@ -37,6 +39,7 @@ PATHS = {
     "Kustomization": f"/apis/{VERSIONS['Kustomization']}/{_OWN}/kustomizations?{_PAGE}",
     "instances": f"/apis/fluxcd.controlplane.io/v1/{_OWN}/fluxinstances?{_PAGE}",
     "keys": f"/api/v1/namespaces/{NAME}/secrets?labelSelector={quote(KEY_LABEL, safe='')}",
+    **keep_data.PATHS,
 }
 _SECONDS = batch.SECONDS - api_get.SECONDS - 2  # as in facts/kubernetes/api.py
 
@@ -49,6 +52,7 @@ class Flux(Reading):
     deploy has made the namespace. ``has_argo_cd``: a deploy has begun to install that. ``specs``
     and ``states`` (:data:`STATE`) are those of the objects called :data:`NAME`, by kind.
     ``from_git``: the kinds of those that Flux applies itself. ``has_key``: the deploy's Secret.
+    ``keeps_data``: the admission policy is as declared.
     """
 
     mark: str | None = None
@@ -58,6 +62,7 @@ class Flux(Reading):
     states: Mapping[str, str] | None = None
     from_git: tuple[str, ...] | None = None
     has_key: bool | None = None
+    keeps_data: bool | None = None
 
 
 def parse(output: list[str]) -> Flux:
@@ -65,10 +70,12 @@ def parse(output: list[str]) -> Flux:
     replies = answers(output)
     if not replies:
         return FluxState.default()
-    present = {name: replies[name] for name in PATHS if replies[name].code != api.NOT_FOUND}
+    # The reader that release 0.4.0 has installed does not ask for the policy.
+    asked = [name for name in PATHS if name in replies or name not in keep_data.PATHS]
+    present = {name: replies[name] for name in asked if replies[name].code != api.NOT_FOUND}
     if unread := {name: reply.failure for name, reply in present.items() if reply.failure}:
         return Flux(unread=unread)
-    found = {name: present[name].json() if name in present else {} for name in PATHS}
+    found = {name: present[name].json() if name in present else {} for name in asked}
     items = {name: answer.get("items") or [] for name, answer in found.items()}
     own = {kind: i for kind in VERSIONS for i in items[kind] if i["metadata"]["name"] == NAME}
     applied = {
@@ -83,6 +90,7 @@ def parse(output: list[str]) -> Flux:
         states={kind: _annotation(item, STATE) for kind, item in own.items()},
         from_git=tuple(kind for kind in own if f"{kind}/{NAME}/{NAME}" in applied),
         has_key=bool(items["keys"]),
+        keeps_data=keep_data.is_declared(found, FLUX),
     )
 
 

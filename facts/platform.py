@@ -14,6 +14,7 @@ from facts.questions import answers
 from facts.record import Reading, mark_unread, parse_output
 from homelab.documents import keep_data
 from homelab.paths import ARGO_CD_NAMESPACE, ROOT_APPLICATION
+from homelab.site.gitops import ARGO_CD
 
 # The annotation of a namespace that a deploy has made, with the installed version, or with BEGUN.
 INSTALLED, BEGUN = "homelab/installed", "begun"
@@ -50,14 +51,13 @@ def parse(output: list[str]) -> Platform:
         for name, reply in replies.items()
         if name not in unread
     }
-    installed = source = keeps_data = None
+    installed = source = None
     if "namespace" in found:
         annotations = found["namespace"].get("metadata", {}).get("annotations") or {}
         installed = annotations.get(INSTALLED, "").replace(BEGUN, "")
     if "root" in found:
         source = found["root"].get("spec", {}).get("source") or {}
-    if found.keys() >= keep_data.PATHS.keys():
-        keeps_data = all(found[kind].get("spec") == one for kind, one in keep_data.specs().items())
+    keeps_data = keep_data.is_declared(found, ARGO_CD)
     return Platform(installed=installed, source=source, keeps_data=keeps_data, unread=unread)
 
 

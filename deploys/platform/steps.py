@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import shlex
+from collections.abc import Mapping
+from typing import Any
 
 from pyinfra import host, inventory, logger
 from pyinfra.api.exceptions import DeployError
 from pyinfra.api.host import Host
 
-from deploys.platform import credentials, example, repository
+from deploys.platform import credentials, example, repository, source_change
 from deploys.platform import documents as platform
 from deploys.platform import operations as argo_cd
 from deploys.platform.tool import conflict
 from deploys.runtime.steps import pin_artefacts
 from facts.flux import FluxState
+from facts.kubernetes.flux_get import without_login
 from facts.platform import PlatformState
 from homelab.artefacts import images, location, starter
 from homelab.documents import keep_data
@@ -42,6 +45,8 @@ def check_repository(run: Run) -> None:
         found = ask_all([anchor], lambda there: there.get_fact(PlatformState))[anchor.name]
         if found.installed is None or found.source is None:
             return
+        if found.source:
+            source_change.warn(ARGO_CD, _settings(found.source), _settings(platform.source(site)))
         if found.source == platform.source(site) and not _has_new_keys(anchor, site.platform):
             return
         if not (is_installed := bool(found.installed)):
@@ -53,6 +58,12 @@ def check_repository(run: Run) -> None:
     if problem := repository.examine(site.platform, is_installed):
         refuse([problem.text] if problem.fatal else [])
         logger.warning(f"preflight: {problem.text}")
+
+
+def _settings(source: Mapping[str, Any]) -> dict[str, str]:
+    """An Application's source, by the fields of ``Platform``."""
+    url, revision = (str(source.get(key, "")) for key in ("repoURL", "targetRevision"))
+    return {"repository": without_login(url), "revision": revision}
 
 
 def _has_new_keys(anchor: Host, declared: Platform) -> bool:

@@ -14,6 +14,8 @@ from operations.subject import Asked, Objects, Questions, Subject
 def objects(site: Site) -> Objects:
     if tool(site) == ARGO_CD:
         yield "platform", {"items": [*keep_data.manifests(), *root_application(site)]}
+    elif tool(site) == FLUX:
+        yield "platform", {"items": keep_data.manifests(FLUX)}
 
 
 def questions(of: Asked) -> Questions:

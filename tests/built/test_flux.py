@@ -13,15 +13,16 @@ from deploys.platform.flux import operations, steps
 from facts.flux import NAME, READINESS, FluxState, parse_readiness
 from facts.kubernetes.api import gets
 from homelab.artefacts import table
+from homelab.documents import keep_data
 from homelab.site import Platform
 from homelab.site.model import Lock
 from operations import controller, objects, quiet
 from operations.artefacts import Pinned
 from tests.built.flux_api import DEFINITIONS, set_status
-from tests.built.test_starter_rules import control_plane
+from tests.built.test_starter_rules import CLAIM, control_plane, made, stateful
 from tests.unit.documents.document_sites import lab
 from tests.unit.drift.drift_views import view
-from tests.unit.operations.sandbox import Sandbox
+from tests.unit.operations.sandbox import Sandbox, wait_until
 
 SECRET, KUBECTL = "s3cr3t", f"kubectl -n {NAME}"
 MANIFESTS = f"""{DEFINITIONS}
@@ -171,3 +172,73 @@ def test_without_a_repository_its_objects_go_and_flux_stays(cluster):
     assert cluster.converges(operations.set_repository, platform)
     left = f"{KUBECTL} get gitrepositories,kustomizations,secrets,configmaps -o name"
     assert cluster.plane.does(left).split() == ["configmap/one"]
+
+
+def account(namespace, name):
+    return f"kubectl --as=system:serviceaccount:{namespace}:{name}"
+
+
+KUSTOMIZE, HELM = (account(NAME, f"{name}-controller") for name in ("kustomize", "helm"))
+TENANT = account("photos", "default")  # which Flux impersonates after a lockdown
+OF_GIT, OF_CHART = ({f"{name}.toolkit.fluxcd.io/name": "a"} for name in ("kustomize", "helm"))
+OWNER = {"apiVersion": "v1", "kind": "ConfigMap", "name": "a", "uid": "1"}
+
+
+def claim(**metadata):
+    return made("PersistentVolumeClaim", metadata=metadata, **CLAIM)
+
+
+@pytest.fixture(scope="module")
+def guarded(cluster):
+    plane = cluster.plane
+    plane.does("kubectl create clusterrolebinding all --clusterrole=cluster-admin "
+               "--group=system:serviceaccounts")  # fmt: skip
+    plane.does("kubectl create -f -", claim(name="probe"))
+    probe = f"{KUSTOMIZE} delete pvc probe --dry-run=server"
+    wait_until(lambda: plane.sh(probe).code == 0, "without the policy, Flux deletes a PVC", 60)
+    assert cluster.get_fact(FluxState).keeps_data is False
+    manifests = keep_data.manifests("flux")
+    assert cluster.converges(
+        objects.set_objects, manifests, [], lambda: cluster.get_fact(FluxState).keeps_data
+    )
+    wait_until(lambda: plane.sh(probe).code != 0, "the policy is in force", 60)
+    return plane
+
+
+@pytest.mark.parametrize(
+    ("who", "text"),
+    [
+        (KUSTOMIZE, claim(name="a")),
+        (KUSTOMIZE, made("Namespace")),
+        (KUSTOMIZE, made("Secret")),
+        (HELM, claim(name="b")),
+        (HELM, stateful(persistentVolumeClaimRetentionPolicy={"whenDeleted": "Delete"})),
+        (TENANT, claim(name="c", labels=OF_GIT)),
+        (TENANT, claim(name="d", labels=OF_CHART)),
+    ],
+    ids=["claim", "namespace", "secret", "chart", "owner of claims", "tenant", "tenant's chart"],
+)
+def test_flux_deletes_no_data_and_names_the_command_that_does(guarded, who, text):
+    guarded.does("kubectl create -f -", text)
+    said = guarded.sh(f"{who} delete --wait=false -f -", text)
+    _, found, command = said.err.strip().partition("delete this yourself: ")
+    assert found, said
+    assert "deleted" in guarded.does(f"{command} --wait=false")
+
+
+@pytest.mark.parametrize(
+    ("who", "text"),
+    [
+        (KUSTOMIZE, made("ConfigMap")),
+        (KUSTOMIZE, claim(name="e", annotations={"homelab/keep": "false"})),
+        (KUSTOMIZE, made("Secret", metadata={"name": "settings-7h5c9m2t4k"})),
+        (HELM, json.dumps(json.loads(made("Secret")) | {"type": "helm.sh/release.v1"})),
+        (TENANT, claim(name="f")),
+        (TENANT, claim(name="g", labels=OF_GIT, ownerReferences=[OWNER])),
+        (account("kube-system", "namespace-controller"), claim(name="h", labels=OF_GIT)),
+    ],
+    ids=["settings", "marked", "generated", "history", "own", "operator", "deleted namespace"],
+)
+def test_the_rest_is_deleted(guarded, who, text):
+    guarded.does("kubectl create -f -", text)
+    assert "deleted" in guarded.does(f"{who} delete --wait=false -f -", text)

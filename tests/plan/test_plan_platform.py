@@ -11,6 +11,7 @@ import pytest
 
 from deploys.platform import credentials, example
 from deploys.platform import documents as platform
+from deploys.platform.flux import documents as flux_documents
 from facts import flux
 from facts.platform import INSTALLED, PlatformState
 from homelab.documents import keep_data
@@ -136,7 +137,60 @@ def test_flux_takes_the_place_of_argo_cd(tmp_path, file):
     ran = pyinfra(tmp_path, file, answers.bare(load_site(file)), "--dry", "--json", deploy=ONLY)
     assert ran.code == 0, ran.err
     steps = [name for name, _ in ran.changes]
-    assert steps == ["Platform: Flux", "Platform: health check", "Platform: Flux's repository"]
+    assert steps == [
+        KEEP,
+        "Platform: Flux",
+        "Platform: health check",
+        "Platform: Flux's repository",
+    ]
+
+
+def running_flux(declared, from_git):
+    """The API's answers about a Flux that a deploy has pointed at ``declared``."""
+    found = {name: {} for name in flux.PATHS}
+    found["namespace"] = {"metadata": {"annotations": {INSTALLED: "2.9.4"}}}
+    for kind, spec in flux_documents.specs(declared).items():
+        ids = [{"id": f"flux-system_flux-system_group_{one}"} for one in from_git]
+        status = {"inventory": {"entries": ids}}
+        found[kind] = {"items": [flux_documents.manifest(kind, spec) | {"status": status}]}
+    return "\n".join(f"@@ask {n}\n{json.dumps(v)}\n@@answer 0 " for n, v in found.items())
+
+
+@pytest.mark.parametrize(
+    ("tool", "old", "words"),
+    [
+        ("flux", {}, ""),
+        ("flux", {"revision": "live"}, "platform.revision from 'live' to 'main'"),
+        ("flux", {"path": "clusters/home"}, "platform.path from './clusters/home' to './'"),
+        ("flux", {"repository": f"{URL}2"}, f"platform.repository from '{URL}2' to '{URL}'"),
+        ("flux, from Git", {"revision": "live"}, ""),
+        ("argo-cd", {}, ""),
+        ("argo-cd", {"revision": "live"}, "platform.revision from 'live' to 'main'"),
+        ("argo-cd", {"repository": "https://me:s3cr3t@a.org/b"}, "from 'https://a.org/b' to"),
+    ],
+)
+def test_the_plan_warns_of_another_source(tmp_path, file, monkeypatch, tool, old, words):
+    git = ["git", "-C", tmp_path / "git", "-c", "user.name=a", "-c", "user.email=a@example.org"]
+    subprocess.run(["git", "init", "-qb", "main", tmp_path / "git"], check=True)
+    (tmp_path / "git/kustomization.yaml").write_text("resources: []\n")
+    subprocess.run([*git, "add", "."], check=True)
+    subprocess.run([*git, "commit", "-qm", "a"], check=True)
+    settings = {"COUNT": "1", "KEY_0": f"url.{tmp_path}/git.insteadOf", "VALUE_0": URL}
+    for name, value in settings.items():
+        monkeypatch.setenv(f"GIT_CONFIG_{name}", value)
+    if tool != "argo-cd":
+        with_flux(file)
+    site = load_site(file)
+    before, found = site.platform.replace(**old), answers.declared(site)
+    from_git = ["GitRepository"] * tool.endswith("Git")
+    for answer in found.values():
+        answer.insert(0, (flux.FluxState().command(), running_flux(before, from_git)))
+        answer.insert(0, (PlatformState().command(), state(site.replace(platform=before), True)))
+    ran = pyinfra(tmp_path, file, found, "--dry", "--json", deploy=ONLY)
+    assert ran.code == 0, ran.err
+    assert ran.err.count("then deletes all that the new source does not have") == bool(words)
+    assert words in ran.err
+    assert "s3cr3t" not in ran.err
 
 
 @pytest.mark.parametrize(

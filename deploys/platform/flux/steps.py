@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from pyinfra import inventory, logger
+from collections.abc import Mapping
+from typing import Any
+
+from pyinfra import host, inventory, logger
 from pyinfra.api.exceptions import DeployError
 from pyinfra.api.host import Host
 
-from deploys.platform import credentials, repository
+from deploys.platform import credentials, repository, source_change
 from deploys.platform.flux import documents
 from deploys.platform.flux import operations as flux
 from deploys.platform.tool import conflict
@@ -15,10 +18,11 @@ from facts.flux import NAME, Flux, FluxState
 from facts.kubernetes.flux_get import STATE
 from facts.platform import BEGUN
 from homelab.artefacts import table
+from homelab.documents import keep_data
 from homelab.site import derived
 from homelab.site.gitops import FLUX
 from homelab.site.model import Platform
-from operations import conditions, gate
+from operations import conditions, gate, objects
 from operations.condition import Condition
 from operations.run import Run, ask_all, once, refuse
 
@@ -33,6 +37,7 @@ def check(run: Run) -> None:
         found = ask_all([anchor], lambda there: there.get_fact(FluxState))[anchor.name]
         refuse([why] if (why := conflict(FLUX, found)) else [])
         _warn_of_git(declared, found)
+        _warn_of_new_source(declared, found)
         if found.mark is None or not _is_new(anchor, declared, found):
             return
     if declared.repository and (problem := repository.examine(declared, bool(found.mark))):
@@ -63,11 +68,35 @@ def _warn_of_git(declared: Platform, found: Flux) -> None:
             )
 
 
+def _warn_of_new_source(declared: Platform, found: Flux) -> None:
+    if wanted := documents.specs(declared):
+        from_git = found.from_git or ()
+        own = {kind: spec for kind, spec in (found.specs or {}).items() if kind not in from_git}
+        source_change.warn(FLUX, _settings(own), _settings(wanted))
+
+
+def _settings(specs: Mapping[str, Mapping[str, Any]]) -> dict[str, str]:
+    """The source in these specs, by the fields of ``Platform``."""
+    found = {}
+    if source := specs.get("GitRepository"):
+        found["repository"] = source.get("url", "")
+        found["revision"] = " ".join((source.get("ref") or {}).values())
+    if applier := specs.get("Kustomization"):
+        found["path"] = applier.get("path", "./")
+    return found
+
+
 def install(run: Run) -> None:
     """Called on the anchor only."""
     site, declared = run.site, run.site.platform or Platform()
     seconds = max(gate.IMAGES_S, site.timings.gate_s)
     (manifests,) = pin_artefacts(site, (table.flux(site.lock),))
+    objects.set_objects(
+        name="Platform: no commit deletes data",
+        manifests=keep_data.manifests(FLUX),
+        names=[],
+        are_current=lambda: bool(host.get_fact(FluxState).keeps_data),
+    )
     flux.install(
         name="Platform: Flux",
         manifests=manifests,
