@@ -30,7 +30,7 @@ NODE_MESSAGES = _any(
     r"Failed to (ensure lease exists|update lease|get node when|start (cAdvisor|ContainerManager))",
     r"failed to (ensure lease exists|update lease)|Failed to initialize internal modules",
     r"Container runtime (network not ready|not ready|sanity check failed|initialized)",
-    r"Skipping pod synchronization|Image garbage collection failed|Housekeeping took longer",
+    r"Skipping pod synchronization|(Image|Container) garbage collection failed|Housekeeping took",
     r"Kubelet version|Golang settings|Starting to listen|Failed to listen|Pod CIDR update failed",
     r"(Version|Status|RuntimeConfig|List\w+ with filter) from runtime service failed",
     r"Connect remote runtime service failed|(PullImage|ImageFsInfo) from image service failed",
@@ -60,7 +60,8 @@ CONSTANT = re.compile(r'"(Eviction manager: )?[A-Za-z][\w ,.;()/\'-]*"')
 FIELDS = _any(
     r"pod(UID|Name|SandboxID)?|container(Name|ID)?|(container_|sandbox)?(id|ID)|volumeName|image",
     r"node(Name)?|namespace|logger|controller|kind|resource|type|runtime|method|verb",
-    r"reason|probe(Type|Result)|exitCode|gracePeriod|(podStart\w+D|d)uration|timeout",
+    r"reason|probe(Type|Result)|exitCode|gracePeriod|duration|timeout|timeElapsed|version",
+    r"cgroupDriver|policy|service|configmap|lease|podStart(SLOd|E2ED)uration",
 )
 VALUE = re.compile(r'"?[\w./:@+-]*"?')
 
@@ -97,6 +98,7 @@ PHRASES = _any(
     rf"^RunPodSandbox for name:{_Q}{_NAME}{_Q} +uid:{_Q}[0-9a-f-]+{_Q} +namespace:{_Q}{_NAME}{_Q}",
     rf"^RunPodSandbox for &PodSandboxMetadata.Name:{_NAME},Uid:[0-9a-f-]+,Namespace:{_NAME}",
     r"^((Start|Stop|Remove)Container|(Stop|Remove)PodSandbox|Exec(Sync)?|ContainerStatus) for",
+    rf"(?<= )for (container )?name:{_Q}{_NAME}{_Q}",
     r"^CreateContainer within sandbox|returns (successfully|(sandbox|container) id)",
     r'(?<=" )failed(, error)?$|^(Stop|Kill) container|^TearDown network for sandbox',
     r"^(received (sandbox )?container exit|Task(Exit|OOM)) event|exit_status:\d{1,3}\b",

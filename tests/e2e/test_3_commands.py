@@ -1,8 +1,10 @@
 """Chapter 3: the commands that only read, on a healthy cluster."""
 
+import tarfile
+
 import pytest
 
-from tests.e2e.support import balancers, looking
+from tests.e2e.support import balancers, failing_pods, looking
 from tests.e2e.support.waiting import Condition, wait_for
 
 pytestmark = pytest.mark.usefixtures("healthy")
@@ -38,3 +40,17 @@ def test_the_kubeconfig_is_that_of_the_deploy(rig):
     finally:
         rig.kubeconfig.touch(0o600)
         rig.kubeconfig.write_text(before)
+
+
+def test_logs_hides_the_passwords_of_failing_pods(rig, tmp_path):
+    node, file = rig.nodes[-1], tmp_path / "logs.tar.gz"
+    failing_pods.fail(rig, node)
+    # Drift takes longest, and may be missing.
+    looking.homelab(rig, "logs", "--output", file, "--wait", 10, code=None)
+    with tarfile.open(file) as archive:
+        files = {m.name.partition("/")[2]: archive.extractfile(m).read().decode() for m in archive}
+    assert [name for name, text in files.items() if failing_pods.PASSWORD in text] == []
+    kubelet = files[f"machines/{node}/kubelet.log"]
+    for kept in ('pod="default/post-start"', "PostStartHookError", "executable file not found"):
+        assert kept in kubelet
+    assert "StartContainer for" in files[f"machines/{node}/runtime.log"]
