@@ -47,9 +47,11 @@ if TYPE_CHECKING:
     from facts.kubernetes.pods import PodList
     from facts.kubernetes.services import ServiceList
     from facts.kubernetes.static_pods import StaticPods
+    from facts.kubernetes.storage import Storage
     from facts.kubernetes.stored import StoredSecrets
     from facts.layer import LayerState
     from facts.networking.arp import Arp
+    from facts.networking.arp_replies import Replies
     from facts.networking.bonds import BondList
     from facts.networking.lldp import Neighbours
     from facts.networking.routes import RouteTable
@@ -110,6 +112,8 @@ class Facts:
     arp: Arp | None = None
     managed: Managed | None = None
     flux: Flux | None = None
+    arp_replies: Replies | None = None
+    storage: Storage | None = None
 
     def parts(self) -> Mapping[str, object]:
         """The facts that are not None, by name."""

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 
 from deploys.backup.timers import VOLUMES
+from deploys.backup.volumes.coverage import uncovered
 from deploys.notify.drift import HOUR, describe_age
 from facts.view import View
 from facts.volume_ages import Dated
@@ -54,5 +55,23 @@ def cluster_findings(view: View) -> Iterator[Finding]:
     yield Finding("backup.old", CLUSTER, "newest", "at most 24 hours old", age)
 
 
+def coverage_findings(view: View) -> Iterator[Finding]:
+    """Each PVC that the backup leaves out, unless the rule about Ceph's volumes names it."""
+    volumes = view.cluster_fact(lambda facts: facts.storage.volumes if facts.storage else None)
+    if volumes is None or view.site.backup is None:
+        return
+    named = view.cluster_fact(lambda facts: facts.ceph.unsaved if facts.ceph else None) or ()
+    for claim in uncovered(view.site, volumes):
+        if not view.site.backup.volumes:
+            why = "the backup has volumes=False"
+        elif claim in named:
+            continue
+        elif name := volumes[claim]["spec"].get("storageClassName"):
+            why = f"its volume has the StorageClass {name}"
+        else:
+            why = "its volume has no StorageClass"
+        yield Finding("backup.claim-uncovered", CLUSTER, claim, "a backup", f"none: {why}")
+
+
 OF_MACHINE = ()
-OF_CLUSTER = (cluster_findings, findings)
+OF_CLUSTER = (cluster_findings, findings, coverage_findings)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from homelab.drift.rule import (
     C,
     H,
+    I,
     Kind,
     L,
     Rule,
@@ -26,6 +27,10 @@ RULES = {
                                "has", "run deploys/restore_volumes.py --data claim={subject}; "
                                "to go on without that data, run "
                                "`/usr/local/lib/homelab/volumes accept {subject}` on {machine}"),
+    "backup.claim-uncovered": Rule("backup", I, "the backup leaves this PVC out",
+                                   "back it up yourself and accept this; with volumes=True, the "
+                                   "backup saves the StorageClasses local-path and ceph-files: "
+                                   "docs/recover/volumes.md"),
     "backup.leftover": Rule("backup", L, "no PVC uses this folder, but it is saved every night",
                             "find out whether you need its data: "
                             "docs/recover/volumes.md#a-folder-without-a-volume"),

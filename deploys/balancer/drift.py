@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
+from deploys.balancer.conflicts import Heard
 from facts.view import Observed, View
 from homelab.drift.finding import CLUSTER, Finding
 from homelab.site import derived
@@ -71,5 +72,17 @@ def cluster_findings(view: View) -> Iterator[Finding]:
         yield Finding("vip.none", CLUSTER, vip, "one machine", "nobody")
 
 
+def conflict_findings(view: View) -> Iterator[Finding]:
+    """No other device may answer for the VIP or for a machine's address."""
+    probes = {one.name: one.facts.arp_replies for one in view.machines}
+    heard = Heard(view.site, probes, {one.name: one.facts.bonds for one in view.machines})
+    for one in heard.conflicts():
+        wanted = f"only {one.owner or 'a load balancer'} answers"
+        yield Finding("vip.two", CLUSTER, f"{one.address} at {one.mac}", wanted, str(one),
+                      "undeclared")  # fmt: skip
+    for name, text in heard.doubts():
+        yield Finding("read.fact", name, "MAC addresses", "an answer", text, "unknown")
+
+
 OF_MACHINE = (findings,)
-OF_CLUSTER = (cluster_findings,)
+OF_CLUSTER = (cluster_findings, conflict_findings)

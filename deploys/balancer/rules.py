@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from deploys.balancer import conflicts
 from homelab.drift.rule import (
     CLUSTER,
     C,
@@ -45,8 +46,9 @@ RULES = {
     "vip.static": Rule("balancer", C, "this machine keeps the VIP when another one takes it",
                        "on {machine}: ip addr del {address} dev {interface}, and remove it from "
                        "the network's configuration"),
-    "vip.two": Rule("balancer", C, "two machines have the VIP, so connections fail at random",
+    "vip.two": Rule("balancer", C, "two devices share the VIP or a machine's address, so "
+                    "connections fail at random",
                     "remove what drops VRRP (IP protocol 112) between them: a packet rule that "
                     "this report names, or a filter of the switch; if nothing does, restart "
-                    "keepalived on both"),
+                    "keepalived on both", fix_undeclared=conflicts.FIX),
 }  # fmt: skip

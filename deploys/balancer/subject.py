@@ -1,10 +1,12 @@
 """The packages, layers and facts of a balancer."""
 
 from deploys.balancer import drift, rules
+from deploys.balancer.conflicts import probe_arguments
 from deploys.balancer.documents.balancer import haproxy
 from deploys.balancer.documents.vip import keepalived
 from facts.balancer.haproxy import HAProxy
 from facts.balancer.vrrp import Vrrp
+from facts.networking.arp_replies import ArpReplies
 from homelab.documents.document import Layer
 from homelab.site import derived
 from homelab.site.model import Machine
@@ -25,6 +27,8 @@ def questions(of: Asked) -> Questions:
     if of.machine in derived.balancers(of.site) and of.survey.balances:
         yield "haproxy", HAProxy(), {}
         yield "vrrp", Vrrp(), {"vip": of.site.api.vip}
+    if of.member or (of.machine in derived.balancers(of.site) and of.survey.balances):
+        yield "arp_replies", ArpReplies(), probe_arguments(of.site, of.machine)
 
 
 SUBJECT = Subject(

@@ -1,4 +1,4 @@
-"""Ceph's health, its disks and its copies."""
+"""Ceph's health, its disks and its copies; the default StorageClass."""
 
 from __future__ import annotations
 
@@ -42,5 +42,13 @@ def state_findings(site: Site, ceph: Ceph) -> Iterator[Finding]:
             yield Finding("ceph.copies", CLUSTER, pool.name, wanted, actual)
 
 
+def class_findings(view: View) -> Iterator[Finding]:
+    """At most one StorageClass is the default."""
+    names = view.cluster_fact(lambda f: f.storage.default_classes if f.storage else None) or ()
+    if len(names) > 1:
+        subject, actual = ", ".join(sorted(names)), f"{len(names)}, and new PVCs get {names[0]}"
+        yield Finding("storage.two-defaults", CLUSTER, subject, "one default StorageClass", actual)
+
+
 OF_MACHINE = ()
-OF_CLUSTER = (cluster_findings,)
+OF_CLUSTER = (cluster_findings, class_findings)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from homelab.drift.rule import C, H, Kind, M, Rule
+from homelab.drift.rule import C, H, I, Kind, M, Rule
 from homelab.paths import CEPH_COMMAND, CEPH_NAMESPACE
 
 LAYERS = {
@@ -27,4 +27,8 @@ RULES = {
     "ceph.no-backup": Rule("add-ons", M, "copies do not help against a deletion, a fire or a fault "
                            "of Ceph", "back that data up yourself (docs/applications/storage.md), "
                                       "and accept this"),
+    "storage.two-defaults": Rule("add-ons", I, "new PVCs get the newest default StorageClass",
+                                 "set the annotation storageclass.kubernetes.io/is-default-class "
+                                 "to false on all but one, in Git or in the chart's values "
+                                 "(Longhorn: persistence.defaultClass)"),
 }  # fmt: skip

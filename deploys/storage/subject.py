@@ -1,8 +1,9 @@
-"""Only the nodes of a site with data disks have this layer."""
+"""Ceph's layer, which only the nodes of a site with data disks have, and facts about storage."""
 
 from deploys.storage import drift, rules
 from deploys.storage.documents import REMAINS, ceph
 from facts.ceph import CephState
+from facts.kubernetes.storage import StorageState
 from homelab.documents.document import Layer
 from homelab.site import derived
 from homelab.site.model import Machine, Site
@@ -25,6 +26,8 @@ def packages(site: Site, machine: Machine) -> list[str]:
 
 
 def questions(of: Asked) -> Questions:
+    if of.speaker:
+        yield "storage", StorageState(), {}
     if of.speaker and derived.has_ceph(of.site):
         yield "ceph", CephState(), {}
 

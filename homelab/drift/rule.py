@@ -48,6 +48,7 @@ class Rule:
     fix: str
     deploy: str | None = None
     restarts: str = "nothing"
+    fix_undeclared: str = ""  # replaces ``fix`` for findings of the kind "undeclared"
 
 
 @dataclass(frozen=True)

@@ -7,10 +7,11 @@ from collections.abc import Iterator
 from facts.view import Observed, View
 from homelab.drift.finding import CLUSTER, Finding
 
-# Facts from the API server (facts/kubernetes/cluster.py, applied.py and managed.py).
+# Facts from the API server (facts/kubernetes/cluster.py, applied.py, managed.py and storage.py).
 API = "the cluster's API"
 FROM_API = (
     "addons", "applied", "interference", "kubeadm", "managed", "nodes", "pods", "rbac", "services",
+    "storage",
 )  # fmt: skip
 
 

@@ -11,6 +11,8 @@ from deploys.backup import timers
 from deploys.backup.documents import saves_ceph
 from deploys.backup.drift import OLDEST
 from deploys.backup.programs.retention import SKEW
+from deploys.backup.volumes.coverage import uncovered
+from deploys.balancer import conflicts
 from deploys.certificates.drift.certificates import DAYS, ROTATED
 from deploys.networking.bond_report.judge import judge as judge_bonds
 from facts.kubernetes.nodes import Node
@@ -54,6 +56,9 @@ class Status:
     blank: bool  # before the first deploy: no node has a certificate
     needs_sudo: bool = False
     advice: tuple[str, ...] = ()  # whole sentences, which may end with a command
+    # Notes, which do not count for the health. None: the API has not answered.
+    uncovered_pvcs: tuple[str, ...] | None = None
+    default_storage_classes: tuple[str, ...] | None = None  # a new PVC gets the first
 
     @property
     def healthy(self) -> bool:
@@ -66,6 +71,9 @@ class _Rack:
         self.planes = self.of(derived.control_planes(site))
         lists = (one.nodes for one in self.planes.values())
         self.nodes = next((one for one in lists if one and one.nodes is not None), None)
+        probes = {name: one.probe for name, one in seen.items()}
+        self.heard = conflicts.Heard(site, probes, {name: one.bonds for name, one in seen.items()})
+        self.conflicts = list(self.heard.conflicts())
 
     def of(self, machines: Iterable[Machine]) -> dict[str, Seen]:
         return {machine.name: self.seen[machine.name] for machine in machines}
@@ -97,8 +105,19 @@ def judge(site: Site, seen: Mapping[str, Seen], now: datetime) -> Status:
     blank = all(one and one.certificates == () and not one.unread for one in lists)
     needs_sudo = any(is_about_sudo(one.silent) for one in rack.seen.values())
     rows = tuple(_row(rack, machine) for machine in site.machines)
-    advice = tuple(fencing.advice(site, seen, rack.nodes))
-    return Status(site.name, rows, checks, blank, needs_sudo, advice)
+    advice = (*_conflict_advice(rack), *fencing.advice(site, seen, rack.nodes))
+    read = [one.claims for one in rack.planes.values() if one.claims]
+    volumes = next((one.volumes for one in read if one.volumes is not None), None)
+    classes = next((one.default_classes for one in read if one.default_classes is not None), None)
+    left_out = None if volumes is None else tuple(uncovered(site, volumes))
+    return Status(site.name, rows, checks, blank, needs_sudo, advice, left_out, classes)
+
+
+def _conflict_advice(rack: _Rack) -> list[str]:
+    """Repeat each conflict, because the screen cuts a check's text."""
+    lines = [f"{one}." for one in rack.conflicts]
+    lines += [conflicts.FIX[0].upper() + conflicts.FIX[1:]] if lines else []
+    return lines + [f"{text}." for _, text in rack.heard.doubts()]
 
 
 def _check(known: str, wrong: Iterable[str] = (), unread: Iterable[str] = ()) -> Check:
@@ -149,9 +168,10 @@ def _machines(rack: _Rack) -> Check:
         if seen.silent:  # ssh puts the address before the reason
             why = seen.silent.rpartition(": ")[2] if "ssh: " in seen.silent else seen.silent
             by_reason.setdefault(why, []).append(name)
+    wrong = [str(one) for one in rack.conflicts if one.owner]
     if [*by_reason] == [NO_ANSWER]:  # dead, or only slow
-        return _check("", unread=by_reason[NO_ANSWER])
-    wrong = (f"{few(names)}: {why}" for why, names in by_reason.items())
+        return _check("", wrong, by_reason[NO_ANSWER])
+    wrong += [f"{few(names)}: {why}" for why, names in by_reason.items()]
     return _check(f"{len(rack.seen)} of {len(rack.seen)} answer", wrong)
 
 
@@ -173,9 +193,18 @@ def _vip(rack: _Rack) -> Check:
     unread = [m.name for m in derived.balancers(rack.site) if rack.holds_vip(m.name) is None]
     if len(holders) > 1:
         return Check("bad", f"{' and '.join(holders)} hold {vip}, so connections fail at random")
+    if foreign := [str(one) for one in rack.conflicts if not one.owner]:
+        return _check("", foreign)
     if not holders and not unread:
         return Check("bad", f"no machine holds {vip}")
-    return _check(f"{vip} on {holders[0]}" if holders else "", unread=unread)
+    for name, seen in rack.seen.items():
+        if not (seen.silent or name in unread) and (not seen.probe or seen.probe.unread):
+            unread.append(f"the ARP probe on {name}")
+    known = f"{vip} on {holders[0]}" if holders else ""
+    # A hypervisor may drop the replies. That is no fault, but the check then proves less.
+    if known and not unread and len(rack.heard.macs) > 1 and not rack.heard.replies:
+        known += "; ARP probes get no reply, so a second holder would go unnoticed"
+    return _check(known, unread=unread)
 
 
 def _etcd(rack: _Rack) -> Check:

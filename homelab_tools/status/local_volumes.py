@@ -1,5 +1,5 @@
-"""Print which workloads each node's local volumes tie to it, after the answers of ``api_get``. It
-runs on a control plane. Of the pods and volumes, only names leave it."""
+"""Print which workloads each node's local volumes tie to it, after the answers of ``api_get`` and
+``storage_get``. It runs on a control plane. Of the pods, only names leave it."""
 
 import json
 from collections.abc import Iterator
@@ -7,8 +7,8 @@ from typing import Any
 
 from facts.kubernetes.api_get import connection, get_pages
 from facts.kubernetes.api_get import main as print_answers
+from facts.kubernetes.storage_get import print_storage
 
-VOLUMES = "/api/v1/persistentvolumes?limit=200"
 PODS = "/api/v1/pods?limit=200&fieldSelector=status.phase!%3DSucceeded,status.phase!%3DFailed"
 Object = dict[str, Any]
 
@@ -34,10 +34,9 @@ def workload(about: Object) -> str:
 def main(kubeconfig: str, storage_class: str, seconds: str, *requests: str) -> None:
     """A PVC that no pod uses is named itself."""
     print_answers(kubeconfig, seconds, *requests)  # first, because the list of pods may be long
-    link = connection(kubeconfig)
-    claims = dict(places(get_pages(link, VOLUMES)["items"], storage_class))
+    claims = dict(places(print_storage(kubeconfig)["volumes"], storage_class))
     users: dict[str, list[str]] = {}
-    for pod in get_pages(link, PODS)["items"] if claims else ():
+    for pod in get_pages(connection(kubeconfig), PODS)["items"] if claims else ():
         about = pod["metadata"]
         for volume in pod["spec"].get("volumes", ()):
             if claim := volume.get("persistentVolumeClaim", {}).get("claimName"):

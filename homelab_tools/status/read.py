@@ -14,13 +14,16 @@ from dataclasses import dataclass
 from typing import Any
 
 from deploys.backup.volumes.claims import CLASS
+from deploys.balancer.conflicts import probe_arguments
 from deploys.fencing.programs import etcd, state
 from facts import ceph, flux, jobs
 from facts.access.rbac import PATHS
-from facts.kubernetes import api_get, certificates, nodes
+from facts.kubernetes import api_get, certificates, nodes, storage_get
 from facts.kubernetes.etcd import local_etcdctl
 from facts.kubernetes.kubectl import ADMIN
-from facts.networking import bonds
+from facts.kubernetes.storage import Storage
+from facts.kubernetes.storage import parse as parse_storage
+from facts.networking import arp_replies, bonds
 from facts.questions import answers, questions
 from homelab import shell
 from homelab.program import python_command
@@ -51,6 +54,8 @@ class Seen:
     storage: ceph.Ceph | None = None
     tied: Mapping[str, Sequence[str]] | None = None  # by node: workloads with a local-path volume
     verified: Mapping[str, str] | None = None  # the digest of each verified power switch
+    probe: arp_replies.Replies | None = None
+    claims: Storage | None = None
 
 
 def read(site: Site, seconds: float) -> dict[str, Seen]:
@@ -72,6 +77,8 @@ def read(site: Site, seconds: float) -> dict[str, Seen]:
 def questions_for(site: Site, machine: Machine, seconds: int) -> dict[str, Question]:
     """By the field of :class:`Seen`. Each control plane asks the API, because any may be dead."""
     asked: dict[str, Question] = {"bonds": (bonds.Bonds().command(), bonds.parse)}
+    probe = arp_replies.ArpReplies().command(**probe_arguments(site, machine))
+    asked["probe"] = probe, arp_replies.parse
     if derived.is_node(machine):
         asked["certificates"] = certificates.Certificates().command(), certificates.parse
         asked["stamps"] = jobs.JobStamps().command(), jobs.parse
@@ -92,12 +99,14 @@ def _of_api(site: Site, seconds: int) -> dict[str, Question]:
     """They share one command, because Python's start takes longer than all requests."""
     paths = {**nodes.PATHS, **{kind: f"/apis/apps/v1/{kind}" for kind in WORKLOADS}}
     parsers: dict[str, Parse] = {"nodes": nodes.parse, "workloads": _workloads, "tied": _tied}
+    parsers["claims"] = parse_storage
     if site.platform and site.platform.repository and site.platform.tool == gitops.FLUX:
         paths["all"], parsers["applications"] = flux.READINESS, flux.parse_readiness
     elif site.platform and site.platform.repository:
         paths["all"], parsers["applications"] = PATHS["applications"], _applications
     words = (ADMIN, CLASS, str(seconds), *(f"{name}={path}" for name, path in paths.items()))
-    command = python_command(local_volumes.__name__, *words, imports=[api_get.__name__])
+    imports = [api_get.__name__, storage_get.__name__]
+    command = python_command(local_volumes.__name__, *words, imports=imports)
     return {field: (command, parser) for field, parser in parsers.items()}
 
 

@@ -12,10 +12,11 @@ from click import style
 from homelab.escape import make_visible
 from homelab.hints import hint
 from homelab_tools.status.judge import Row, Status
-from homelab_tools.wording import table
+from homelab_tools.wording import few, table
 
 FORMAT = "homelab-status/1"
 ROWS = 8  # with the checks and the prompt, 24 lines
+PVCS = 8
 COLOURS = {"ok": "green", "bad": "red", "unknown": "yellow", "off": None}
 
 
@@ -40,7 +41,7 @@ def lines(status: Status, width: int, everything: bool = False) -> Iterator[str]
         text = text if everything or len(text) <= room else f"{text[: room - 3]}..."
         yield f"{name:<14}{style(f'{check.state:<9}', fg=COLOURS[check.state])}{text}"
     yield ""
-    yield from map(make_visible, status.advice)
+    yield from map(make_visible, (*status.advice, *_notes(status, everything)))
     if status.healthy:
         yield f"{status.site} is healthy."
     elif status.blank:
@@ -51,6 +52,15 @@ def lines(status: Status, width: int, everything: bool = False) -> Iterator[str]
         yield f"{status.site} is not healthy. Causes and fixes: {hint('drift')}"
     else:
         yield f"Answers are missing. If the machines are on, wait longer: {hint('status', wait=20)}"
+
+
+def _notes(status: Status, everything: bool) -> Iterator[str]:
+    if claims := status.uncovered_pvcs:
+        most = len(claims) if everything else PVCS
+        more = ": --all shows them" if claims[most:] else "."
+        yield f"Note: the backup does not cover these PVCs: {few(claims, most)}{more}"
+    if len(names := status.default_storage_classes or ()) > 1:
+        yield f"Note: {' and '.join(names)} are default StorageClasses; new PVCs get {names[0]}."
 
 
 def _notable(rows: Sequence[Row]) -> list[Row]:

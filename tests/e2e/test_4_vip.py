@@ -1,4 +1,5 @@
-"""The VIP with two holders, when its holder gives it up, and when another balancer boots."""
+"""The VIP with two holders or a foreign one, when its holder gives it up, and when another balancer
+boots."""
 
 import socket
 import ssl
@@ -9,7 +10,7 @@ import pytest
 from homelab.site import derived
 from homelab_tools.lab import status
 from homelab_tools.lab.shell import run as run_program
-from tests.e2e.support import balancers
+from tests.e2e.support import balancers, looking
 from tests.e2e.support.drift import SETTLED_S, drift, until_clean
 from tests.e2e.support.drifts.drift import printed_command
 from tests.e2e.support.health import wait_until_healthy
@@ -30,6 +31,11 @@ BLOCK = """table bridge blocked {{
   }}
   chain router {{ type filter hook output priority 0; ip daddr {0} drop; arp daddr ip {0} drop; }}
 }}"""
+# With rp_filter and no route, it answers only ARP probes, so the lab's connections survive.
+FOREIGN = """set -e; ip netns add foreign
+ip link add foreign link {link} address {mac} netns foreign type macvlan
+ip netns exec foreign sh -ec 'echo 1 >/proc/sys/net/ipv4/conf/all/rp_filter; ip link set foreign up
+  for one in {addresses}; do ip address add $one/32 dev foreign; done'"""
 
 
 @pytest.mark.long
@@ -101,3 +107,25 @@ def test_two_holders_are_not_healthy(rig):
     finally:
         rig.root(second, "nft delete table inet deaf 2>/dev/null || :")
     assert status.show(rig.lab).endswith(": ok")
+
+
+@pytest.mark.long
+def test_a_foreign_device_with_the_vip_is_reported(rig):
+    """Like a removed machine that boots again. It also has the address of a node."""
+    host, node, mac = rig.nodes[-1], rig.nodes[-2], "02:00:00:de:ad:01"
+    addresses = (rig.vip, rig.address(node))
+    link = rig.root(host, f"ip -o address show to {rig.address(host)}").split()[1]
+    try:
+        rig.root(host, FOREIGN.format(link=link, mac=mac, addresses=" ".join(addresses)))
+        report = looking.status(rig, code=2)
+        assert not report["healthy"]
+        for check, address in zip(("vip", "machines"), addresses, strict=True):
+            text = report["checks"][check]["text"]
+            assert f"{mac} (not in the inventory) answers for {address}" in text
+        assert "switch off or unplug" in " ".join(report["advice"]).lower()
+        seen = drift(rig)
+        assert {f"vip.two/cluster/{address}-at-{mac}" for address in addresses} <= seen.ids
+        assert seen.code == 2
+    finally:
+        rig.root(host, "ip netns delete foreign")
+    assert looking.status(rig, code=0)["healthy"]

@@ -66,7 +66,9 @@ def fix_of(finding: Finding) -> str:
 
 def _template(finding: Finding, inventory: str | None) -> str:
     """The rule's text with the user's commands, before any text of a machine is in it."""
-    fix = rule_of(finding).fix.replace("-- {inventory}", "-- INVENTORY")
+    rule = rule_of(finding)
+    fix = rule.fix_undeclared if finding.kind == "undeclared" else ""
+    fix = (fix or rule.fix).replace("-- {inventory}", "-- INVENTORY")
     return "".join(
         hints.reword(text, inventory)
         .replace("`homelab fence", f"`{hints.hint('fence', inventory=inventory)}")

@@ -20,7 +20,9 @@ from homelab_tools.drift.compare import CLUSTER, MACHINES, compare
 from tests.unit.drift.drift_views import view
 
 PARTS = {"disks", "sysctls", "sshd"}  # the areas host and access call these
-FUNCTIONS = ("findings", "cluster_findings")
+FUNCTIONS = (
+    "findings", "cluster_findings", "class_findings", "conflict_findings", "coverage_findings",
+)  # fmt: skip
 
 
 def test_every_area_is_compared() -> None:

@@ -39,8 +39,10 @@ from facts.kubernetes.nodes import Nodes
 from facts.kubernetes.pods import Pods
 from facts.kubernetes.services import Services
 from facts.kubernetes.static_pods import StaticPodState
+from facts.kubernetes.storage import StorageState
 from facts.kubernetes.stored import Stored
 from facts.networking.arp import ArpState
+from facts.networking.arp_replies import ArpReplies
 from facts.networking.bonds import Bonds
 from facts.networking.links import Links
 from facts.networking.lldp import Lldp
@@ -92,6 +94,8 @@ CAPTURES: dict[type[FactBase[Any]], tuple[str, ...]] = {
     AddonManifests: ("addon-manifests-",),
     AppliedObjects: ("applied-",),
     ArpState: ("arp-",),
+    ArpReplies: ("probe-",),
+    StorageState: ("storage-",),
     ManagedObjects: ("managed-",),
     FluxState: ("flux-",),
     Modes: ("modes-",),

@@ -15,6 +15,8 @@ from facts.jobs import Stamps
 from facts.kubernetes import certificates, nodes
 from facts.kubernetes.api_get import keep_needed
 from facts.networking import bonds
+from facts.networking.arp_replies import Replies
+from facts.networking.arp_replies import Reply as ArpReply
 from facts.networking.links import Address
 from facts.questions import answers
 from homelab.site import Api, Backup, Kubernetes, Machine, Network, Nic, Platform, Site
@@ -46,6 +48,7 @@ ASKED = read.questions_for(SITE, SITE.machines[0], 2)
 BONDS = bonds.parse(capture("bonds-vm-whole"))
 LOOPBACK = replace(BONDS.links[0], addresses=(Address(SITE.api.vip, 32, "inet", "link"),))
 HOLDER = replace(BONDS, links=(LOOPBACK, *BONDS.links[1:]))
+HEARD = Replies((ArpReply(SITE.api.vip, NICS[0].mac),))
 
 
 def said(**texts):
@@ -64,7 +67,7 @@ def stamps(hours=1, kinds=("saved",), more=("homelab-ceph-volumes.done",)):
 
 def rack(**changes):
     good = Seen("", BONDS, CERTIFICATES, stamps(), **etcd("etcd-three-members"), nodes=NODES)
-    good = replace(good, workloads={"a/b": ""}, applications={"platform": ""})
+    good = replace(good, workloads={"a/b": ""}, applications={"platform": ""}, probe=HEARD)
     seen = {**dict.fromkeys(NAMES, good), "cp1": replace(good, bonds=HOLDER)}
     return {name: replace(one, **changes) for name, one in seen.items()}
 
@@ -83,7 +86,7 @@ def test_cephfs_needs_a_backup_of_its_own():
     assert "CephFS" in check.text
 
 
-FOR_ADVICE = ("tied", "verified")  # no check needs them: tests/unit/fencing
+FOR_ADVICE = ("tied", "verified", "claims")  # no check needs them
 
 
 @pytest.mark.parametrize("field", [f.name for f in fields(Seen) if f.name not in FOR_ADVICE][1:])
