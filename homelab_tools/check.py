@@ -105,6 +105,12 @@ def conclusion(site: Site, file: str) -> tuple[str, str]:
             f" Warning: network.dhcp_range has the address of {', '.join(leased)}; reserve it in"
             " the router, or another device may get it."
         )
+    if left_off := [m.name for m in site.machines if m.power and not m.power.power_on]:
+        valid += (
+            f" Warning: fencing leaves {', '.join(left_off)} off until you switch it on, also after"
+            " a crash that a reboot would heal, or a cable that is out for 20 s; add power_on=True"
+            " to its PowerSwitch."
+        )
     if site.platform and site.kubernetes.cni == "bridge":
         valid += (
             ' Warning: kubernetes.cni "bridge" ignores NetworkPolicies, so every pod, also a'

@@ -104,3 +104,9 @@ def test_check_shows_a_switch_and_warns_if_the_router_may_give_its_address_away(
     Console(width=200).print(overview(site))
     assert re.search(r"power switches +n1: 192.168.10.151", capsys.readouterr().out)
     assert "dhcp_range has the address of n1's power switch" in conclusion(site, "site.py")[0]
+
+
+@pytest.mark.parametrize("power_on", [False, True])
+def test_check_says_what_it_costs_to_leave_a_machine_off(power_on):
+    site = changed({"machines[0].power": POWER.replace(power_on=power_on)})
+    assert ("fencing leaves n1 off" in conclusion(site, "site.py")[0]) != power_on
