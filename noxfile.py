@@ -111,6 +111,13 @@ def unit(session: nox.Session) -> None:
 
 
 @nox.session(default=False)
+def simulation(session: nox.Session) -> None:
+    """Replay a seed of fencing's simulation, or try further ones: -- SEED [--minutes 60]."""
+    install(session, "test")
+    run_python(session, "-m", "tests.simulation", *session.posargs)
+
+
+@nox.session(default=False)
 def portable(session: nox.Session) -> None:
     """Run the unit tests of the workstation's code that need no Linux; also on macOS."""
     install(session, "test")

@@ -43,6 +43,9 @@ class Plug(ThreadingHTTPServer):
     def handle_error(self, *_):
         """A client may be gone before its answer."""
 
+    def has_timer(self):
+        return bool(self._timer) and not self._timer.finished.is_set()
+
     def turn(self, on, back_s=0):
         if self._timer:
             self._timer.cancel()
@@ -83,6 +86,10 @@ class _Handler(BaseHTTPRequestHandler):
         if plug.password and (query.get("user"), query.get("password")) != ("admin", plug.password):
             return 200, {"WARNING": "Need user=<username>&password=<password>"}
         command = query["cmnd"].lower() if path == "/cm" else ""
+        if command == "backlog":
+            plug.delays = []
+            plug.turn(plug.on)
+            return 200, {"Backlog": "Aborted"}
         if plug.delays and not plug.on:
             del plug.delays[0]
             plug.turn(not plug.delays, sum(plug.delays))
@@ -95,8 +102,7 @@ class _Handler(BaseHTTPRequestHandler):
         if not (found := re.fullmatch(r"power1?(?: (on|off))?", command)):
             return 200, {"Command": "Unknown"}
         if found[1]:
-            plug.delays = []
-            plug.turn(found[1] == "on")
+            plug.turn(found[1] == "on", sum(plug.delays))  # the backlog goes on
         return 200, {"POWER": "ON" if plug.on else "OFF"}
 
     def shelly(self, plug, path, query):

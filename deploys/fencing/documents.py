@@ -22,9 +22,10 @@ COMMANDS = "/usr/local/lib/homelab"
 PROGRAM, NOTIFY = f"{COMMANDS}/fencing", f"{COMMANDS}/fencing-notify"
 PACKAGE = f"{COMMANDS}/homelab_fencing"
 PASSWORDS = "/etc/kubernetes/homelab/fencing-passwords.json"  # a reset deletes its folder
+DUTY = "/run/homelab-fencing.json"
 MODULES = (
-    *("__init__", "api", "command", "decide", "etcd", "history", "reach"),
-    *("settings", "state", "switch", "taint", "votes", "watch"),
+    *("__init__", "api", "command", "cut", "decide", "etcd", "history", "messages", "power_on"),
+    *("reach", "settings", "state", "switch", "taint", "votes", "watch"),
 )
 REMAINS = Layer(
     LAYER, (), absent=(PACKAGE, PASSWORDS)
@@ -112,6 +113,7 @@ def settings(site: Site, machine: Machine) -> Settings:
         machine=machine.name,
         planes=[plane.name for plane in derived.control_planes(site)],
         addresses={node.name: node.address for node in nodes},
+        balancers={one.name: one.address for one in site.machines if one not in nodes},
         switches={name: power_switches.arguments(one) for name, one in switches.items()},
         digests={node.name: power_switches.digest(node) for node in nodes if node.power},
         power_on=[name for name, one in switches.items() if one.power_on],
@@ -120,5 +122,6 @@ def settings(site: Site, machine: Machine) -> Settings:
         quiet_s=site.timings.network_trial_s + 30,
         lock=lock.FILE,
         passwords=PASSWORDS,
+        duty=DUTY,
         notify=[NOTIFY] if site.notify else [],
     )

@@ -7,7 +7,7 @@ from collections.abc import Generator
 from pyinfra.api import StringCommand, operation
 
 from deploys.fencing.by_hand import unfence_script
-from deploys.fencing.documents import LAYER, NOTIFY, PACKAGE, PASSWORDS, PROGRAM, SERVICE
+from deploys.fencing.documents import DUTY, LAYER, NOTIFY, PACKAGE, PASSWORDS, PROGRAM, SERVICE
 from deploys.fencing.programs.etcd import PREFIX
 from deploys.fencing.programs.taint import KEY, TAINT
 from facts.kubernetes.etcd import local_etcdctl
@@ -33,7 +33,7 @@ def remove_script(with_records: bool) -> str:
         *(records if with_records else ()),
         f"rm -f {UNITS}/multi-user.target.wants/{SERVICE} {UNITS}/{SERVICE}",
         "systemctl daemon-reload",
-        f"rm -f {PROGRAM} {NOTIFY} {APPLIED}/{LAYER} {APPLIED}/{LAYER}-passwords",
+        f"rm -f {PROGRAM} {NOTIFY} {DUTY} {APPLIED}/{LAYER} {APPLIED}/{LAYER}-passwords",
         f"rm -rf {PASSWORDS} {PACKAGE}",
     )
 

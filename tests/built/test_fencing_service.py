@@ -66,6 +66,7 @@ def plane(tmp_path_factory):
         plane.write("/root/launcher.py", launcher)
         for one in MACHINES[:3]:
             settings = replace(documents.settings(SITE, one), renew_s=5, quiet_s=1, notify=["tell"])
+            settings = replace(settings, duty=f"/run/{one.name}.json")
             plane.write(f"/root/{one.name}", json.dumps(asdict(settings)))
             start = f"/usr/bin/python3 /root/launcher.py watch /root/{one.name}"
             plane.does(f"{start} >>/run/fencing.log 2>&1 &")

@@ -150,19 +150,73 @@ def test_drift_and_a_second_deploy_find_nothing(rig, plugs):
     await_end_of_pause(rig, plugs)
 
 
-def test_the_control_plane_that_is_fencing_dies(rig, writer, plugs, measure):
+def test_the_last_port_of_a_rebooted_switch_is_not_cut(rig, writer, plugs):
+    plugs.arm()
+    before, (first, last) = plugs.changes(), rig.workers
+    try:
+        for name in (first, last):
+            rig.lab.cut(name)
+        time.sleep(15)
+        rig.lab.heal(first)
+        until("a notification", lambda: plugs.told(f"{first} was silent too"), 90)
+    finally:
+        for name in (first, last):
+            rig.lab.heal(name)
+    wait_until_healthy(rig)
+    assert (plugs.changes(), writer.tainted()) == (before, [])
+
+
+def test_nothing_is_fenced_with_busy_cores_and_packet_loss(rig, writer, plugs, request):
+    await_end_of_pause(rig, plugs)
+    plugs.arm()
+    before = plugs.changes()
+    with busy_cores(), packet_loss(rig):
+        time.sleep(request.config.getoption("--minutes") * 60)
+    wait_until_healthy(rig)
+    until("the idle client is connected again", writer.cluster.nodes, 30)
+    assert plugs.changes() == before
+    assert (plugs.state().recent, writer.tainted()) == ((), [])
+    writer.assert_whole()
+
+
+def test_a_swapped_cord_that_ends_the_quorum_is_undone(rig, writer, plugs):
+    """A control plane's cable is out, and its plug feeds another control plane."""
+    silent, victim = rig.control_planes[-1], rig.control_planes[1]
+    plugs.arm()
+    plug, count = plugs.of[silent], len(plugs.of[silent].changes)
+    plugs.feeds[silent] = victim
+    rig.lab.cut(silent)
+    try:
+        until("the wrong cut", lambda: plug.changes[count:], 60)
+        until("the power is back", lambda: plug.changes[count:] == [False, True], 60)
+        told = f"{silent}: check its power switch"
+        until("a notification", lambda: plugs.told(told, rig.control_planes[:1]), 60)
+        until("the switch needs a drill", lambda: silent not in plugs.state().verified, 300)
+    finally:
+        plugs.feeds[silent] = silent
+        rig.lab.heal(silent)
+    wait_until_healthy(rig)
+    assert (plug.changes[count:], writer.tainted()) == ([False, True], [])
+
+
+def test_no_taint_follows_if_the_control_plane_that_is_fencing_dies(rig, writer, plugs):
+    """That looks exactly like a plug that feeds this control plane."""
     plugs.arm()
     cut, holders = writer.node(), []
+    plug, count = plugs.of[cut], len(plugs.of[cut].changes)
 
     def kill_the_holder():
         plugs.before_off = None
         holders.append(plugs.state().case.holder)
         rig.lab.kill(holders[0])
 
-    plugs.before_off, began = kill_the_holder, time.time()
+    plugs.before_off = kill_the_holder
     rig.lab.cut(cut)
     try:
-        measure("a cable is cut, and the node that is fencing loses power", cut, began)
+        until("off and on again", lambda: plug.changes[count:] == [False, True], 120)
+        others = [name for name in rig.control_planes if name not in holders]
+        until("a notification", lambda: plugs.told(f"{cut}: check its power switch", others), 60)
+        assert writer.tainted() == []
     finally:
         for name in holders:
             rig.lab.start(name)
@@ -170,21 +224,8 @@ def test_the_control_plane_that_is_fencing_dies(rig, writer, plugs, measure):
     writer.await_return(cut)
 
 
-def test_nothing_is_fenced_with_busy_cores_and_packet_loss(rig, writer, plugs, request):
-    await_end_of_pause(rig, plugs)
-    plugs.arm()
-    before = {name: [*plug.changes] for name, plug in plugs.of.items()}
-    with busy_cores(), packet_loss(rig):
-        time.sleep(request.config.getoption("--minutes") * 60)
-    wait_until_healthy(rig)
-    until("the idle client is connected again", writer.cluster.nodes, 30)
-    assert {name: plug.changes for name, plug in plugs.of.items()} == before
-    assert (plugs.state().recent, writer.tainted()) == ((), [])
-    writer.assert_whole()
-
-
 def test_the_service_goes_with_the_last_switch(rig, plugs):
-    assert deploy(rig, "no-fencing", "--data", "disable=notify").returncode == 0
+    assert deploy(rig, "no-fencing", "--data", "disable=notify,fencing").returncode == 0
     for name in rig.control_planes:
         left = f"ls -d {documents.PROGRAM}* {documents.PACKAGE} {documents.PASSWORDS}"
         assert rig.root(name, f"{left} 2>/dev/null || :") == ""

@@ -9,17 +9,15 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
-from .state import OFF, STARTING, SWITCHING, Case, State
-from .switch import LIMIT_S
+from .state import AGREED, SWITCHING, UNSWITCHED, Case, State
 
 # In intervals of kubelet's renewals, which are ten seconds by default:
-LATE = 1.2  # a renewal is missing, so the probes begin
+LATE = 1.2  # a renewal is missing, so the votes begin
 STALE = 2.0
 UNREACHED = 0.7  # of probes without any answer
 TELL = 6.0
 TOO_LATE = 30.0  # by then the owner may be working on the machine
-STAYS_OFF = 1.0  # for the power supply to drain
-TAKEOVER_S = LIMIT_S + 15  # by then the last holder has stopped using the switch
+RETRY = 3.0  # after a case in which nothing was switched
 STEADY_S = 3600  # a machine that fails again sooner keeps failing
 PLANNED_S = 900  # for a planned restart, until a notification
 
@@ -36,6 +34,7 @@ class Node:
     unreached: float = 0.0  # for how long all probes have had no answer
     reached: bool = False  # by the last probe
     excuse: str = ""  # why it may be silent on purpose
+    outage: str = ""  # what else has failed since that renewal
     tainted: bool = False  # out of service, by anybody
     uid: str = ""
 
@@ -46,7 +45,6 @@ class World:
     planes: Sequence[str]
     nodes: Mapping[str, Node]  # all of the cluster
     digests: Mapping[str, str]  # of the declared switches
-    power_on: Sequence[str]
     votes: Mapping[str, Mapping[str, Sequence[str]]]  # fresh: by plane and node, renewal and vote
     state: State
     case_age: float  # since state.case has changed
@@ -57,10 +55,10 @@ class World:
 
 @dataclass(frozen=True)
 class Action:
-    """``state`` is written first. If that fails, the action is left out."""
+    """Only "record" has a ``state``, which is the one to write."""
 
-    kind: Literal["fence", "switch on", "tell", "record"]
-    state: State
+    kind: Literal["fence", "tell", "record"]
+    state: State | None = None
     machine: str = ""
     why: str = ""
 
@@ -72,7 +70,7 @@ def vote(world: World, name: str) -> Vote:
         return ""
     if node.reached or name == world.me:
         return "reaches"
-    if node.excuse or world.busy:
+    if node.excuse or node.outage or world.busy:
         return "planned"
     is_sure = min(node.age, world.watched) >= STALE * unit and node.unreached >= UNREACHED * unit
     return "silent" if is_sure else ""
@@ -81,14 +79,13 @@ def vote(world: World, name: str) -> Vote:
 def obstacle(world: World, name: str) -> str:
     """Why the machine must not be switched off; "" if it must."""
     node, state, unit = world.nodes[name], world.state, world.renew_s
-    resumed = state.case if state.case and state.case.machine == name else None
     if name not in world.digests:
         return "it has no power switch"
     if not _is_verified(world, name):
         return f"its power switch is not verified (homelab drill plug --switch --machine {name})"
-    if not resumed and (node.tainted or name in state.recent):
-        return "it was fenced before, and has not run for an hour since"
-    if state.case and not resumed:
+    if node.tainted or name in state.recent:
+        return "it was switched off before, and has not run for an hour since"
+    if state.case and state.case.machine != name:
         return f"{state.case.machine} is being fenced"
     cast = {plane: one.get(name, ("", "")) for plane, one in world.votes.items()}
     votes = {plane: said for plane, (renewed, said) in cast.items() if renewed == node.renewed}
@@ -98,13 +95,10 @@ def obstacle(world: World, name: str) -> str:
         if said == "reaches":
             return f"{plane} still reaches it"
         if said == "planned":
-            return node.excuse or f"{plane} takes this for a planned interruption"
+            return node.excuse or node.outage or f"{plane} has seen planned work or an outage"
     for other, one in world.nodes.items():
-        # It must have been alive after this machine's end. A control plane that dies while it
-        # fences does not stop the case, and is not fenced itself.
-        is_alive = one.age < min(node.age - LATE * unit, STALE * unit)
-        is_holder = resumed is not None and other == resumed.holder
-        if other != name and (one.tainted or not (is_alive or is_holder)):
+        is_alive = one.age < min(node.age - LATE * unit, STALE * unit)  # after this machine's end
+        if other != name and (one.tainted or not is_alive):
             return f"{other} is silent or fenced too"
     if votes.get(world.me) != "silent" or 2 * [*votes.values()].count("silent") <= len(votes):
         return "no majority of the control planes has confirmed its silence"
@@ -112,32 +106,27 @@ def obstacle(world: World, name: str) -> str:
 
 
 def decide(world: World) -> Action | None:
-    """At most one step, so each step follows from a new look."""
+    """Return at most one step, so that each step follows from a new look.
+
+    One control plane records a case, and another one switches. So two of them know of each cut,
+    and a wrong plug can't take the power of both.
+    """
     state, case = world.state, world.state.case
     if (tidy := _tidy(world)) != state:
         return Action("record", tidy)
-    is_free = case is None or world.case_age >= TAKEOVER_S
-    if case and case.step != SWITCHING and not world.busy:
-        rested = case.step == OFF and world.case_age >= STAYS_OFF * world.renew_s
-        if rested or is_free:
-            return Action("switch on", _claim(world, case.machine, STARTING), case.machine)
     for name, node in world.nodes.items():
-        if node.age <= LATE * world.renew_s or (
-            case and case.machine == name and case.step != SWITCHING
-        ):
+        if node.age <= LATE * world.renew_s:
             continue
         why = obstacle(world, name)
-        if not why and is_free:
-            return Action("fence", _claim(world, name, SWITCHING), name)
+        if not why and case is None:
+            return Action("record", replace(state, case=Case(name, node.renewed, AGREED, world.me)))
+        if not why and case and case.step == AGREED and case.holder != world.me:
+            return Action("fence", machine=name)
         patience = PLANNED_S if node.excuse or world.busy else TELL * world.renew_s
         is_news = not node.tainted and state.told.get(name) != node.renewed
         if why and is_news and not node.reached and min(node.age, node.unreached) >= patience:
-            return Action("tell", told(state, name, node.renewed), name, why)
+            return Action("tell", machine=name, why=why)
     return None
-
-
-def told(state: State, name: str, renewed: str) -> State:
-    return replace(state, told={**state.told, name: renewed})
 
 
 def _is_verified(world: World, name: str) -> bool:
@@ -147,22 +136,14 @@ def _is_verified(world: World, name: str) -> bool:
     return (proof.get("digest"), proof.get("node")) == declared
 
 
-def _claim(world: World, name: str, step: str) -> State:
-    state = world.state
-    attempt = state.case.attempt + 1 if state.case else 0
-    case = Case(name, world.nodes[name].renewed, step, world.me, attempt)
-    return replace(state, case=case, recent=tuple(sorted({*state.recent, name})))
-
-
 def _tidy(world: World) -> State:
-    """The state without what is over."""
+    """Return the state without what is over. Only power_on.py ends an unconfirmed cut."""
     state, nodes, case = world.state, world.nodes, world.state.case
-    if case:
+    if case and case.step != SWITCHING:
         node = nodes.get(case.machine)
         is_over = node is None or node.renewed != case.renewed
-        is_given_up = node is not None and node.age > 2 * TOO_LATE * world.renew_s
-        is_done = case.step != SWITCHING and case.machine not in world.power_on
-        case = None if is_over or is_given_up or is_done else case
+        is_old = case.step in (AGREED, UNSWITCHED) and world.case_age >= RETRY * world.renew_s
+        case = None if is_over or is_old else case
     # While a deploy runs, the control planes may have different settings.
     verified = {
         name: proof

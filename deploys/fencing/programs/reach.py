@@ -27,9 +27,11 @@ def answering(addresses: list[str], seconds: float) -> set[str]:
             pings.setblocking(False)
             for call in calls.values():
                 call.setblocking(False)
-            for _ in range(max(round(seconds / PACE_S), 2)):
+            for attempt in range(max(round(seconds / PACE_S), 3)):
                 for address in calls.keys() - found:
                     pings.sendto(ECHO, (address, 0))
+                    if not attempt:  # kubelet logs each connection without a TLS handshake
+                        continue
                     # A repeated connect() returns the result of the first, or begins again.
                     code = calls[address].connect_ex((address, KUBELET))
                     if code in (0, errno.EISCONN, errno.ECONNREFUSED):

@@ -18,6 +18,7 @@ class Settings:
     machine: str
     planes: Sequence[str]
     addresses: Mapping[str, str]  # of all nodes
+    balancers: Mapping[str, str]  # the addresses of the machines that are no nodes
     switches: Mapping[str, Mapping[str, Any]]  # the arguments of Switch
     digests: Mapping[str, str]  # of all that decides which machine a switch hits
     power_on: Sequence[str]  # those that are switched on again
@@ -25,6 +26,7 @@ class Settings:
     quiet_s: float  # a deploy's changes may interrupt a node this long after its end
     lock: str  # a deploy's
     passwords: str  # the file
+    duty: str  # the file of power_on.py
     notify: Sequence[str]  # a command that takes title and text; empty: only the journal
 
     def switch(self, name: str) -> Switch:

@@ -10,18 +10,23 @@ from . import Failure
 from .etcd import Etcd, Keys
 
 NAME = "state"
-SWITCHING, OFF, STARTING = "switching off", "off", "switching on"
+# The steps of a case:
+AGREED = "agreed"  # one control plane has decided, and another one is to switch
+UNSWITCHED = "not switched"  # the switch has failed before any cut, or was off already
+SWITCHING = "switching off"  # some machine may have lost its power
+OFF = "off"  # it is fenced, and is to be switched on again
+STARTING = "switching on"  # written by 0.4.0, and means OFF
 
 
 @dataclass(frozen=True)
 class Case:
-    """The one machine that is being fenced. Each attempt at a ``step`` has a new ``attempt``."""
+    """The one machine that is being fenced. 0.4.0 can't read a case with further keys."""
 
     machine: str
-    renewed: str  # the last renewal of its Lease; with another one, the case is over
+    renewed: str  # the last renewal of its Lease
     step: str
-    holder: str  # the control plane that works on it
-    attempt: int = 0
+    holder: str  # the control plane that has recorded the step
+    attempt: int = 0  # written by 0.4.0
 
 
 @dataclass(frozen=True)
@@ -36,6 +41,12 @@ class State:
 
     def without_proof(self, name: str) -> State:
         return replace(self, verified={k: v for k, v in self.verified.items() if k != name})
+
+    def with_told(self, name: str, key: str) -> State:
+        return replace(self, told={**self.told, name: key})
+
+    def device(self, name: str) -> str:
+        return self.verified.get(name, {}).get("device", "")
 
 
 def parse(keys: Keys) -> tuple[State, int]:

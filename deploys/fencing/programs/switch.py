@@ -31,7 +31,6 @@ THROTTLE_S = 2.5
 # are not checked: https://shelly-api-docs.shelly.cloud/gen2/General/CustomHTTPSCertificates
 HTTPS = 443
 AGENT_S = 20
-LIMIT_S = 60  # of `Switch.set`, if each step takes as long as it may
 AGENTS = "/usr/sbin"
 # fence_ipmilan would give the password to ipmitool as an argument, which `ps` shows. With -E,
 # ipmitool(1) takes it from the environment instead of the agent's empty -P.
@@ -84,6 +83,8 @@ class Switch:
             # below, ends the running Delay: CommandHandler in Tasmota's support_command.ino.
             delays = f"Delay {back_s};" * 10
             later = f"Backlog {command};{delays}{self._relay()} on"
+            if not back_s:
+                self._end_backlog()
             self._tasmota(later if back_s else command)
         elif self.agent == "shelly":
             self._get(f"/relay/{self.plug or 0}?turn={word}" + f"&timer={back_s}" * bool(back_s))
@@ -93,6 +94,15 @@ class Switch:
             time.sleep(1)  # Tasmota answers before it has begun a backlog
             if not self.is_smart_plug or self.is_on() != on:
                 raise self._failure(f"was told to switch {word}, but is not {word}")
+
+    def keep_off(self) -> None:
+        """End the timer that ``set`` has started."""
+        if self.agent == "tasmota":
+            self._end_backlog()
+            if self.is_on():
+                raise self._failure("has come on again")
+        elif self.agent == "shelly":
+            self.set(False)
 
     def device(self) -> str:
         """The MAC address of a smart plug, whose IP address DHCP may give to another plug."""
@@ -110,6 +120,10 @@ class Switch:
     def require_device(self, verified: str) -> None:
         if self.device() != verified:
             raise self._failure("is another device than the one that was verified")
+
+    def _end_backlog(self) -> None:
+        """Only an empty Backlog does that: CmndBacklog in Tasmota's support_command.ino."""
+        self._tasmota("Backlog")
 
     def _first(self) -> bool:
         return self.plug in (None, 1)

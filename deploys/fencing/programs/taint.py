@@ -6,7 +6,7 @@ https://kubernetes.io/docs/concepts/cluster-administration/node-shutdown/#non-gr
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from . import Failure, say
@@ -72,9 +72,17 @@ def fence(api: Api, name: str) -> list[str]:
 
     Kubernetes would delete them only when the node is NotReady, after timings.node_grace_s.
     """
-    _set(api, name, True)
+    set_taint(api, name, True)
+    return delete_pods(api, name)
+
+
+def delete_pods(api: Api, name: str) -> list[str]:
+    """Force-delete the pods of a node that has the taint, and return their names."""
+    pods = old_pods(api, name)
+    if not is_fenced(api.request("GET", f"{NODES}/{name}")):  # this process may have stood still
+        raise PodsLeftError(f"{name} is back already, and keeps its pods")
     deleted, refused = [], []
-    for about in (pod["metadata"] for pod in old_pods(api, name)):
+    for about in (pod["metadata"] for pod in pods):
         # By its UID: a StatefulSet gives the same name to the new pod on another node.
         options = {"gracePeriodSeconds": 0, "preconditions": {"uid": about["uid"]}}
         path = f"/api/v1/namespaces/{about['namespace']}/pods/{about['name']}"
@@ -106,7 +114,7 @@ class Returns:
                 seen.add(renewed.get(name, ""))
             if len(seen) == 3 and readiness(node) == "True" and not self._could_start(name):
                 del self._seen[name]
-                _set(self._api, name, False)
+                set_taint(self._api, name, False)
                 say(f"{name} is back, and gets pods again")
 
     def _could_start(self, name: str) -> bool:
@@ -115,12 +123,17 @@ class Returns:
         return bool(phases - {"Failed", "Succeeded"})
 
 
-def _set(api: Api, name: str, wanted: bool) -> None:
-    """The list of taints can only be written whole, and Kubernetes changes it at the same time."""
+def set_taint(api: Api, name: str, wanted: bool, check: Callable[[], object] = bool) -> None:
+    """Add or remove the taint, unless ``check`` raises an exception.
+
+    The list of taints can only be written whole, and Kubernetes changes it at the same time. If
+    kubelet posts its status after ``check``, the write conflicts, and ``check`` runs again.
+    """
     for left in reversed(range(5)):
         node = api.request("GET", f"{NODES}/{name}")
         if is_fenced(node) == wanted:
             return
+        check()
         others = [t for t in taints(node) if (t["key"], t["effect"]) != (KEY, TAINT["effect"])]
         version = {"resourceVersion": node["metadata"]["resourceVersion"]}
         patch = {"metadata": version, "spec": {"taints": [*others, *[TAINT] * wanted]}}

@@ -177,11 +177,12 @@ class Plugs:
 
     def __init__(self, rig, stack):
         self.rig, self.planes, self.before_off = rig, rig.control_planes, None
+        self.feeds = {name: name for name in (self.planes[-1], *rig.workers)}
         self.of = {
             name: stack.enter_context(
                 Plug("tasmota", (str(plan.GATEWAY), 0), switched=self._cable(name, stack))
             )
-            for name in (self.planes[-1], *rig.workers)
+            for name in self.feeds
         }
         receiver = rig.folder / "fencing-receiver"
         receiver.write_text(messages.OPTIONS)
@@ -201,8 +202,8 @@ class Plugs:
         in_order = stack.enter_context(ThreadPoolExecutor(1))
 
         def power(on):
-            if on == (lab.state(name) == "off"):
-                (lab.start if on else lab.kill)(name)
+            if on == (lab.state(machine := self.feeds[name]) == "off"):
+                (lab.start if on else lab.kill)(machine)
 
         def switched(on):
             if not on and self.before_off:
@@ -227,10 +228,12 @@ class Plugs:
                 messages.start(self.rig, name)
         time.sleep(25)
 
-    def told(self, title):
-        return [
-            text for n in self.planes for text in messages.received(self.rig, n) if title in text
-        ]
+    def changes(self):
+        return {name: [*plug.changes] for name, plug in self.of.items()}
+
+    def told(self, words, planes=None):
+        got = (messages.received(self.rig, name) for name in planes or self.planes)
+        return [text for texts in got for text in texts if words in text]
 
 
 @contextmanager

@@ -37,6 +37,14 @@ def test_off_and_on(pair):
     assert plug.back_s == (48 if plug.kind == "tasmota" else 60)  # each read ends one of its delays
 
 
+def test_a_plug_stays_off_when_its_timer_is_ended(pair):
+    plug, switch = pair
+    switch.set(False, 60)
+    assert plug.has_timer()
+    switch.keep_off()
+    assert (plug.has_timer(), plug.changes) == (False, [False])
+
+
 def test_no_doubtful_answer_counts_as_off(pair, monkeypatch):
     plug, switch = pair
     monkeypatch.setattr("time.sleep", bool)

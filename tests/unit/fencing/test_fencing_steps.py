@@ -1,18 +1,12 @@
-"""What the services do after a decision, with a mock plug and an API in memory."""
+"""The taint and the votes, with an API and an etcd in memory."""
 
-from dataclasses import replace
 from itertools import count
 from types import SimpleNamespace
 
 import pytest
 
-from deploys.fencing import documents
-from deploys.fencing.programs import by_hand, state, taint, votes, watch
+from deploys.fencing.programs import by_hand, state, taint, votes
 from deploys.fencing.programs.api import ApiError
-from deploys.fencing.programs.decide import Action
-from homelab.site import PowerSwitch
-from tests.power_switches import Plug
-from tests.unit.drill.drill_sites import site
 
 
 class Api:
@@ -59,34 +53,11 @@ def pod(phase):
     return {"metadata": about, "spec": {}, "status": {"phase": phase}}
 
 
-@pytest.mark.parametrize(
-    ("has_power", "attempt", "refuses", "step", "words"),
-    [
-        (True, 0, False, state.OFF, "is switched on again.\nDeleted pods: default/db-0"),
-        (True, 0, True, state.OFF, "1 pods are left: failed calling webhook"),
-        (False, 0, False, None, "was off already, and stays off"),
-        (False, 2, False, state.OFF, "is switched on again"),  # by a control plane that has died
-    ],
-)
-def test_the_power_returns_unless_somebody_else_has_cut_it(
-    tmp_path, monkeypatch, capsys, has_power, attempt, refuses, step, words
-):
-    api, etcd, case = Api(), Etcd(), state.Case("w1", "", state.SWITCHING, "cp1", attempt)
-    api.pods, api.refuses = [pod("Running")], refuses
-    monkeypatch.setattr(watch, "Api", lambda: api)
-    monkeypatch.setattr(watch, "Etcd", lambda: etcd)
-    monkeypatch.setattr(watch.reach, "answering", lambda *_: set())
-    (passwords := tmp_path / "passwords").write_text("{}")
-    with Plug("tasmota") as plug:
-        plug.on, (*planes, w1) = has_power, site().machines
-        power = PowerSwitch(agent="tasmota", address="127.0.0.1", ipport=plug.port, power_on=True)
-        rack = site().replace(machines=(*planes, w1.replace(power=power)))
-        settings = replace(documents.settings(rack, planes[0]), passwords=str(passwords), notify=[])
-        state.write(etcd, claimed := state.State({"w1": {"device": plug.mac}}, case=case), 0)
-        watch.Watch(settings).act(Action("fence", claimed, "w1"))
-    then = state.parse(etcd.keys)[0].case
-    assert (plug.on, api.taints["w1"], then and then.step) == (False, [taint.TAINT], step)
-    assert words in capsys.readouterr().out
+def test_no_pod_is_deleted_on_a_node_that_is_back():
+    api = Api()
+    api.pods, api.refuses = [pod("Running")], True
+    with pytest.raises(taint.PodsLeftError, match="keeps its pods"):
+        taint.delete_pods(api, "w1")
 
 
 @pytest.mark.parametrize(("phase", "left"), [("Running", [taint.TAINT]), ("Failed", [])])
