@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from urllib.parse import urlsplit
 
@@ -21,7 +21,8 @@ class Running:
     """``surveys`` has the machines that were reached, by the name under which they are declared.
 
     ``etcd`` is None if no member has answered. ``answering``: those addresses of :attr:`unreached`
-    at which a kubelet or a balancer accepts connections.
+    and :attr:`moved` at which a kubelet or a balancer accepts connections. ``healthy``: the
+    machines of ``surveys`` whose etcd has a quorum.
     """
 
     site: Site
@@ -30,6 +31,7 @@ class Running:
     nodes: NodeList = field(default_factory=NodeList)
     ceph: Ceph = field(default_factory=Ceph)
     answering: frozenset[str] = frozenset()
+    healthy: frozenset[str] = frozenset()
 
     @cached_property
     def identities(self) -> dict[str, Identity]:
@@ -82,16 +84,49 @@ class Running:
         known = self.unconfirmed | self.listed
         return {name: one for name, one in known.items() if name not in self.serving}
 
+    @cached_property
+    def moved(self) -> dict[str, Member]:
+        """The reached machines that lack their address in the cluster, by their declared names."""
+        found = {
+            name: replace(identity.member, address=self.address_of(identity.member))
+            for name, identity in self.identities.items()
+        }
+        return {
+            name: one
+            for name, one in found.items()
+            if one.address and one.address not in self.surveys[name].addresses
+        }
+
+    def address_of(self, member: Member) -> str:
+        """Return a machine's address in the cluster; empty if nothing tells it.
+
+        etcd's is certain. A node's follows a flag of kubelet, which a deploy repairs.
+        """
+        listed = self.listed.get(member.name)
+        if listed and (listed.is_plane or not member.address):
+            return listed.address
+        return member.address
+
     def has_left(self, member: Member) -> bool:
-        """Whether both etcd and the API have answered, and neither lists this node."""
-        answered = self.etcd is not None and self.nodes.nodes is not None
-        return answered and member.is_node and member.name not in self.listed
+        """Whether both etcd and the API have answered, and neither lists this node.
+
+        The kubelet of a removed control plane may register a Node again, but can't give it the
+        label of a control plane. Such a Node does not count.
+        """
+        if self.etcd is None or self.nodes.nodes is None or not member.is_node:
+            return False
+        listed, node = self.listed.get(member.name), self.nodes.node(member.name)
+        if member.is_plane and listed and node and not listed.is_plane:
+            return "control-plane" not in node.roles
+        return listed is None
 
     def sign_of_life(self, member: Member) -> str:
         """Why one of :attr:`unreached` is not dead; empty if it seems to be."""
         if (node := self.nodes.node(member.name)) and node.ready:
             return "its node is Ready"
-        return "it answers the other machines" if member.address in self.answering else ""
+        is_taken = any(member.address in self.surveys[name].addresses for name in self.identities)
+        answers = member.address in self.answering and not is_taken
+        return "it answers the other machines" if answers else ""
 
     @property
     def has_ceph(self) -> bool:

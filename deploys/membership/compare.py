@@ -4,13 +4,15 @@ unprotect something. Each says what is there, what is declared, and both ways on
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from itertools import islice
 
+from deploys.membership import advice
 from deploys.membership.protections import PROTECTIONS
 from deploys.membership.request import Request
 from deploys.preflight.view import Problem
-from facts.preflight.identity import Identity, Member, hardware_of
-from homelab.hints import hint, reword
+from facts.preflight.identity import Member, hardware_of
+from homelab.hints import hint, page, reword
 from homelab.site import derived
 from homelab.site.model import Machine
 from operations.running import Running
@@ -31,31 +33,43 @@ def differences(running: Running, request: Request) -> list[Problem]:
 
 def _of_machine(running: Running, request: Request, machine: Machine) -> Iterator[Problem]:
     identity, listed = running.identities.get(machine.name), running.listed.get(machine.name)
-    if identity and running.has_left(identity.member) and not listed:
+    if identity and running.has_left(identity.member):
         # The inventory may have no room for what it was: a fourth control plane, for example.
-        if request.command == "reset" and request.machine:
+        if request.command == "reset" and request.machine and _is_free(running, machine):
             return
-        if identity.member.name != machine.name or any(_roles(machine, identity.member)):
-            yield _not_wiped(machine, identity.member)
+        if _must_be_wiped(running, request, machine, identity.member):
+            yield _not_wiped(running, machine, identity.member)
+    elif identity and (twins := _twins(running, machine)) and not _is_original(running, machine):
+        yield from _two_machines(running, request, machine, twins)
+        return
+    elif (lost := running.moved.get(machine.name)) and _answers_elsewhere(running, lost):
+        yield Problem(
+            machine.name, "two machines",
+            f"{machine.address} has the files of the {lost.role} {lost.name}, and another machine "
+            f"answers at its address {lost.address}",
+            f"Declare {lost.name} at {lost.address}, and check that SSH reaches it there. Switch "
+            "that machine off if it is not a part of this cluster.")
     if identity and identity.member.name != machine.name:
         yield _other_name(running, machine, identity.member)
     if not identity and machine.name in running.serving:
         return  # it was found under another name, which has the problem
     if identity:
-        yield from _roles(machine, identity.member)
-        yield from _hardware(running, request, machine, identity)
+        yield from _roles(running, machine, identity.member)
+        yield from _hardware(running, request, machine)
     if listed and listed.is_plane:
-        yield from _roles(machine, listed)
-    address = _address_in_cluster(identity, listed)
+        yield from _roles(running, machine, listed)
+    member = identity.member if identity else listed
+    address = running.address_of(member) if member else ""
     # A reset and a restore wipe the machine, so they are the way to a new address.
-    if address not in ("", machine.address) and request.command not in ("reset", "restore"):
-        yield _other_address(machine, address)
+    is_wiped = request.command in ("reset", "restore")
+    if member and address not in ("", machine.address) and not is_wiped:
+        yield _other_address(running, machine, replace(member, address=address))
     if identity:
         return
     there = running.unreached.get(machine.name)
     alive = running.sign_of_life(there) if there else ""
     if there and alive and there.address not in ("", machine.address):
-        yield _other_address(machine, there.address)
+        yield _other_address(running, machine, there)
     if request.command == "reset" and request.machine in ("", machine.name):
         if alive and machine.name not in running.surveys:
             yield _not_dead(running, machine, alive)
@@ -64,77 +78,176 @@ def _of_machine(running: Running, request: Request, machine: Machine) -> Iterato
                 yield _other_name(running, machine, other)
 
 
-def _address_in_cluster(identity: Identity | None, listed: Member | None) -> str:
-    """etcd's is certain. A node's follows a flag of kubelet, which a deploy repairs."""
-    if listed and listed.is_plane:
-        return listed.address
-    return (identity.member.address if identity else "") or (listed.address if listed else "")
-
-
 def _as_declared(machine: Machine) -> Member:
     return Member(machine.name, machine.address, machine.roles)
 
 
-def _take_out(name: str) -> str:
-    return f"and take it out, which also backs up its volumes: {hint('reset', machine=name)}"
+def _is_free(running: Running, machine: Machine) -> bool:
+    """Whether a reset of this reached machine leaves all members in the cluster. It removes the
+    machine of the declared name, and the etcd member of the declared address."""
+    own, is_plane = running.identities[machine.name].member, "control_plane" in machine.roles
+    return not any(
+        name == machine.name or (is_plane and one.is_plane and one.address == machine.address)
+        for name, one in (running.unconfirmed | running.listed).items()
+        if not (name == own.name and running.has_left(own))
+    )
 
 
-def _other_name(running: Running, machine: Machine, there: Member) -> Problem:
-    fix = f"Correct the name or the address in the inventory. To rename {there.name}"
-    for moved in (one for one in running.site.machines if one.name == there.name):
-        fix = (f"Are they swapped? The inventory has {moved.name} at {moved.address}; correct the "
-               f"names or the addresses there. To change the name or address of {moved.name}")
-    return Problem(
-        machine.name, "another name",
-        f"{machine.address} is the {there.role} {there.name}, but the inventory declares "
-        f"{machine.name} there",
-        f"{fix}, first declare it as it is {_take_out(there.name)}")
+def _wipe(running: Running, machine: Machine, is_stale: bool) -> str:
+    """Return the way on for a machine that has the cluster's files, but is no member. The backup of
+    a stale one would take the place of newer ones."""
+    if not _is_free(running, machine):
+        fix = "Correct the inventory, which gives it the name or address of a member"
+        return f"{fix}, or {_reinstall()}" if is_stale else f"{fix}."
+    if not advice.can_leave(running, _as_declared(machine)):
+        return f"Correct the inventory, or switch the machine off. {advice.not_yet()}"
+    flags = {"without_backup": machine.name} if is_stale else {}
+    wipe = hint("reset", inventory=None, machine=machine.name, **flags)
+    return f"Correct the inventory, or wipe the machine first: {wipe}"
 
 
-def _not_wiped(machine: Machine, there: Member) -> Problem:
+def _reinstall() -> str:
+    return f"install Debian on it again: {page('docs/start/debian.md')}"
+
+
+def _was_given_up(running: Running, member: Member) -> bool:
+    """Whether a deploy has run without this machine, by the records of the members."""
+    records = [one.machines for one in running.identities.values()
+               if one.machines and one.member.is_node and not running.has_left(one.member)]
+    return bool(records) and all(one.name != member.name for record in records for one in record)
+
+
+def _must_be_wiped(running: Running, request: Request, machine: Machine, there: Member) -> bool:
+    """One that was declared all the time joins again, with an empty etcd and its own volumes."""
+    if there.name != machine.name or _lost_role(machine, there):
+        return True
+    is_finished = running.surveys[machine.name].membership(running.site.name) == "ours"
+    return request.command == "deploy" and is_finished and _was_given_up(running, there)
+
+
+def _not_wiped(running: Running, machine: Machine, there: Member) -> Problem:
     return Problem(
         machine.name, "not wiped",
         f"{machine.address} has the files of the {there.role} {there.name}, which has left the "
         f"cluster, but the inventory declares the {_as_declared(machine).role} {machine.name}",
-        f"Correct the inventory, or wipe the machine first: {hint('reset', machine=machine.name)}")
+        _wipe(running, machine, _was_given_up(running, there)))
 
 
-def _other_address(machine: Machine, address: str) -> Problem:
+def _twins(running: Running, machine: Machine) -> list[Machine]:
+    """Return the other machines that have the files of the same member."""
+    names = {name: identity.member.name for name, identity in running.identities.items()}
+    return [one for one in running.site.machines
+            if one.name != machine.name and names.get(one.name) == names[machine.name]]
+
+
+def _is_original(running: Running, machine: Machine) -> bool:
+    """Whether it alone has the member's address, and has the recorded hardware."""
+    identity = running.identities[machine.name]
+    return bool(
+        running.address_of(identity.member)
+        and machine.name not in running.moved
+        and all(twin.name in running.moved for twin in _twins(running, machine))
+        and not _hardware_change(running, machine)
+    )
+
+
+def _hardware_change(running: Running, machine: Machine) -> str:
+    recorded = running.identities[machine.name].hardware
+    return hardware_of(running.surveys[machine.name]).change_since(recorded)
+
+
+def _two_machines(
+    running: Running, request: Request, machine: Machine, twins: list[Machine]
+) -> Iterator[Problem]:
+    """A disk was cloned, or a machine has returned whose name a successor has taken."""
+    there = running.identities[machine.name].member
+    files = f"{machine.address} has the files of the {there.role} {there.name}"
+    original = next((one for one in twins if _is_original(running, one)), None)
+    # At another member's address, it may be the original, and have traded places with its copy.
+    addresses = running.surveys[machine.name].addresses
+    is_displaced = any(one.address in addresses for one in running.listed.values())
+    if original is None or (is_displaced and not _hardware_change(running, machine)):
+        yield Problem(
+            machine.name, "two machines",
+            f"{files}, and so has {' and '.join(one.address for one in twins)}",
+            "Do not reset either. If they are one machine, declare it once. If a disk was cloned, "
+            "switch the copy off, and delete it from the inventory.")
+        return
+    # Two copies must not stop each other's reset.
+    is_allowed = (machine.name in request.without_backup if request.machine == machine.name
+                  else request.machine not in ("", original.name))
+    is_safe = _is_free(running, machine) and running.etcd is not None
+    if not (request.command == "reset" and is_allowed and is_safe):
+        yield Problem(
+            machine.name, "two machines",
+            f"{files}, which runs at {original.address}, so it is a clone or was replaced",
+            _wipe(running, machine, is_stale=True))
+
+
+def _answers_elsewhere(running: Running, member: Member) -> bool:
+    """Whether its address answers, and is that of no reached machine and no other member."""
+    return (
+        member.address in running.answering
+        and all(member.address not in survey.addresses for survey in running.surveys.values())
+        and all(one.address != member.address for one in running.unreached.values())
+    )
+
+
+def _other_name(running: Running, machine: Machine, there: Member) -> Problem:
+    fix, goal = "Correct the name or the address in the inventory.", f"To rename {there.name}"
+    for other in (one for one in running.site.machines if one.name == there.name):
+        fix = (f"Are they swapped? The inventory has {other.name} at {other.address}; correct the "
+               "names or the addresses there.")
+        goal = f"To change the name or address of {other.name}"
+    # It may be a copy, and the reset would remove the original.
+    then = (f"If its disk is a clone, {_reinstall()}" if machine.name in running.moved
+            else advice.take_out(running, there, goal))
+    return Problem(
+        machine.name, "another name",
+        f"{machine.address} is the {there.role} {there.name}, but the inventory declares "
+        f"{machine.name} there",
+        f"{fix} {then}")
+
+
+def _other_address(running: Running, machine: Machine, there: Member) -> Problem:
+    if machine.name in running.moved:
+        fix = (f"Give the machine its address {there.address} again, and declare that. "
+               f"{advice.keep_new_addresses(running, there)}")
+    else:
+        how = "the address that the machine has now"
+        then = advice.take_out(running, there, "To change it", how)
+        fix = f"Correct the address in the inventory. {then}"
     return Problem(
         machine.name, "another address",
-        f"the cluster has it at {address}, but the inventory declares {machine.address}",
-        "Correct the address in the inventory. To change it, first declare the address that the "
-        f"machine has now {_take_out(machine.name)}")
+        f"the cluster has it at {there.address}, but the inventory declares {machine.address}", fix)
 
 
-def _roles(machine: Machine, there: Member) -> Iterator[Problem]:
+def _lost_role(machine: Machine, there: Member) -> str:
     """A control plane may begin or stop being a worker too: that is only a taint."""
-    declared = _as_declared(machine)
-    if there.is_node and there.role != declared.role:
-        role = there.role
-    elif "balancer" in there.roles and "balancer" not in declared.roles:
-        role = "balancer"
-    else:
-        return
-    yield Problem(
-        machine.name, "another role",
-        f"it is a {role}, but the inventory declares it as {' and '.join(machine.roles)}",
-        "Correct its roles in the inventory. To change them, first declare it as it is "
-        f"{_take_out(machine.name)}")
+    if there.is_node and there.role != _as_declared(machine).role:
+        return there.role
+    return "balancer" if "balancer" in there.roles and "balancer" not in machine.roles else ""
 
 
-def _hardware(
-    running: Running, request: Request, machine: Machine, identity: Identity
-) -> Iterator[Problem]:
+def _roles(running: Running, machine: Machine, there: Member) -> Iterator[Problem]:
+    if role := _lost_role(machine, there):
+        yield Problem(
+            machine.name, "another role",
+            f"it is a {role}, but the inventory declares it as {' and '.join(machine.roles)}",
+            "Correct its roles in the inventory. "
+            + advice.take_out(running, there, "To change them"))
+
+
+def _hardware(running: Running, request: Request, machine: Machine) -> Iterator[Problem]:
     survey = running.surveys[machine.name]
     present, macs = hardware_of(survey), [derived.mac(nic.mac) for nic in machine.nics]
-    flag = reword(f"--data new_hardware={machine.name}")
+    flag = advice.flag("new_hardware", request.new_hardware, machine.name)
     if macs and present.macs and survey.macs.keys().isdisjoint(macs):
         yield Problem(
             machine.name, "other hardware",
             f"its MACs are {', '.join(present.macs)}, but the inventory declares {', '.join(macs)}",
             f"Correct its nics in the inventory. If it has a new mainboard, also add: {flag}")
-    change = present.change_since(identity.hardware)
+    change = _hardware_change(running, machine)
     if change and machine.name not in request.new_hardware:
         yield Problem(
             machine.name, "other hardware", change,
@@ -162,24 +275,23 @@ def _undeclared(running: Running, request: Request) -> Iterator[Problem]:
         if alive := running.sign_of_life(one):
             yield Problem(
                 name, "not declared", f"the cluster has {what}, and {alive}",
-                "Declare it in the inventory again; is that an old version? To remove the "
-                f"machine, first declare it {_take_out(name)}")
+                "Declare it in the inventory again; is that an old version? "
+                + advice.take_out(running, one, "To remove the machine", "it"))
         elif request.command != "deploy" or not one.is_node or is_given_up:
             continue
         elif name in running.listed:
             yield Problem(
                 name, "not declared", f"the cluster has {what}, which does not answer",
-                "If it comes back, declare it in the inventory again. If it is gone for good, "
-                f"remove it from the cluster: {hint('reset', machine=name)}")
+                "If it comes back, declare it in the inventory again. "
+                + advice.if_gone(running, one))
         else:
-            gone = (reword("restore the cluster: docs/recover/restore.md") if one.is_plane
-                    else reword(f"add: --data without_backup={name}"))
-            if one.is_plane and running.nodes.nodes is not None:  # so there is a quorum
-                gone = f"run the same command again when etcd answers: {hint('status')}"
+            flag = advice.flag("without_backup", request.without_backup, name)
+            gone = (advice.if_gone(running, one) if one.is_plane
+                    else f"If it is gone for good, add: {flag}")
             yield Problem(
                 name, "not declared",
                 f"the last deploy had {what}, and the cluster does not say whether it has left",
-                f"Declare it in the inventory again. If it is gone for good, {gone}")
+                f"Declare it in the inventory again. {gone}")
 
 
 def _ceph(running: Running, request: Request) -> Iterator[Problem]:
@@ -196,7 +308,7 @@ def _ceph(running: Running, request: Request) -> Iterator[Problem]:
                 f"no machine has data_disks, but Ceph {state}, and this would close its ports",
                 reword("Declare them again, or remove Ceph first: docs/applications/storage.md. "
                        "If its volumes "
-                       f"may stand still, add: --data ignore_ceph={site.name}"))
+                       "may stand still, add: ") + advice.flag("ignore_ceph", ignored, site.name))
         return
     for machine in site.machines:
         identity = running.identities.get(machine.name)
@@ -212,7 +324,8 @@ def _ceph(running: Running, request: Request) -> Iterator[Problem]:
                 "would close their ports",
                 reword("Declare it as a worker again, or move Ceph away first: "
                        "docs/applications/storage.md. If "
-                       f"Ceph can do without it, add: --data ignore_ceph={machine.name}"))
+                       "Ceph can do without it, add: ")
+                + advice.flag("ignore_ceph", ignored, machine.name))
 
 
 def _protections(running: Running, request: Request) -> Iterator[Problem]:

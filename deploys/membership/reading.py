@@ -31,7 +31,10 @@ def read_running(site: Site, surveys: Mapping[str, Survey], ask: Ask) -> Running
     ]
     if planes:
         found = _ask_planes(found, planes, ask)
+    # If something answers at the address that a machine has lost, that machine may be a copy.
+    taken = {address for survey in surveys.values() for address in survey.addresses}
     silent = [one for one in found.unreached.values() if one.address]
+    silent += [one for one in found.moved.values() if one.address not in taken]
     if silent and found.identities:
         said = ask([*found.identities][:2], connect_script(site, silent))
         answering = frozenset(line for lines in said.values() for line in lines)
@@ -46,7 +49,8 @@ def _ask_planes(found: Running, planes: Sequence[str], ask: Ask) -> Running:
     members = {one.id: one for name in current for one in states[name].members or ()}
     speaker = current[0]
     nodes = Nodes().process(ask([speaker], Nodes().command())[speaker])
-    found = replace(found, etcd=tuple(members.values()) or None, nodes=nodes)
+    healthy = frozenset(n for n in planes if any(one.healthy for one in states[n].healths or ()))
+    found = replace(found, etcd=tuple(members.values()) or None, nodes=nodes, healthy=healthy)
     if found.has_ceph:
         said = ask([speaker], CephState().command(parts=("hosts",)))[speaker]
         found = replace(found, ceph=CephState().process(said))

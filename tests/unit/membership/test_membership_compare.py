@@ -52,7 +52,7 @@ def test_swapped_addresses_stop_each_command(silent, released, command):
     assert conditions(found) == [("cp3", "another name"), ("w2", "another name")]
     assert "192.168.0.13 is the control plane cp3, but the inventory declares w2" in str(found[1])
     assert "swapped? The inventory has cp3 at 192.168.0.22;" in str(found[1])
-    assert str(found[1]).endswith("deploys/reset.py --data machine=cp3")
+    assert str(found[1]).endswith("deploys/reset.py --data machine=cp3") == (not silent)
 
 
 @each_command
@@ -211,7 +211,8 @@ def test_a_new_mainboard_must_be_named(command):
     world = World(RACK, lines={"x4": ["@product-uuid 0000-ABCD"]})
     (problem,) = world.problems(RACK, command)
     assert str(problem).endswith("--data new_hardware=x4")
-    assert world.problems(RACK, command, new_hardware="x1") == [problem]
+    (still,) = world.problems(RACK, command, new_hardware="x1")
+    assert str(still).endswith("--data new_hardware=x1,x4")
     assert world.problems(RACK, command, new_hardware="x4") == []
     assert World(RACK, lines={"x4": [f"@links {json.dumps([CARD])}"]}).problems(RACK, command) == []
 
