@@ -2,7 +2,7 @@
 
 import pytest
 
-from deploys.fencing.programs import watch
+from deploys.fencing.programs import state, watch
 from deploys.fencing.programs.switch import Switch
 from tests.simulation import faults, judge, seeds
 from tests.simulation.cluster import simulated
@@ -149,13 +149,71 @@ def test_a_node_that_a_killed_deploy_has_left_silent_is_not_cut():
     assert killed_deploy().judge.cuts == []
 
 
-def test_a_node_that_answers_after_the_cut_gets_no_taint():
-    """Its plug feeds nothing, and its cable is back at that moment."""
+@pytest.mark.parametrize("sign", ["answer", "renewal"])
+def test_a_node_that_is_heard_of_after_the_cut_gets_no_taint(sign):
+    def answer():
+        cluster.nodes["w1"].is_stuck = True
+        cluster.network.unplugged.clear()
+
+    def renewal():
+        cluster.nodes["w1"].renewed = cluster.clock.now
+
     with simulated() as cluster:
         faults.feed_nothing(cluster, "w1")
         faults.cable(cluster, "w1", FOREVER)
-        cluster.triggers["cut"].append(cluster.network.unplugged.clear)
+        cluster.triggers["cut"].append({"answer": answer, "renewal": renewal}[sign])
         assert (len(cluster.run(100).judge.cuts), cluster.judge.taints) == (1, [])
+
+
+def test_a_node_that_returns_while_its_switch_is_read_is_not_cut():
+    with simulated() as cluster:
+        cluster.plugs["w1"].reported = lambda: cluster.network.unplugged.clear() or True
+        faults.stuck_kubelet(cluster, "w1", FOREVER)
+        faults.cable(cluster, "w1", FOREVER)
+        assert cluster.run(100).judge.cuts == []
+        assert not cluster.network.unplugged
+
+
+def test_a_control_plane_that_has_stood_still_does_not_cut():
+    def pause():
+        case = cluster.etcd.state().case
+        if case.step == state.AGREED:
+            cluster.triggers["record"].append(pause)
+        else:
+            faults.hang(cluster, case.holder, 20)
+            cluster.network.unplugged.clear()
+
+    with simulated() as cluster:
+        cluster.triggers["record"].append(pause)
+        faults.cable(cluster, "w1", FOREVER)
+        assert cluster.run(100).judge.cuts == []
+        assert not cluster.network.unplugged
+
+
+def test_no_control_plane_cuts_unless_another_one_knows():
+    for seed in TIMINGS:
+        with simulated(seed, kind="fence_ipmilan") as cluster:
+
+            def stop_the_others(cluster=cluster):
+                for plane in {*cluster.planes} - {cluster.etcd.state().case.holder}:
+                    cluster.stop_service(plane)
+
+            cluster.triggers["record"].append(stop_the_others)
+            faults.cable(cluster, "w1", FOREVER)
+            assert cluster.run(60).judge.cuts == []
+
+
+def test_another_plug_at_the_same_address_is_not_switched_on():
+    def replace_the_plug():
+        faults.foreign_plug(cluster, "w1", FOREVER)
+        others.extend({*cluster.at_address.values()} - {*cluster.plugs.values()})
+        others[0].on = False
+
+    others = []
+    with simulated() as cluster:
+        cluster.triggers["taint"].append(replace_the_plug)
+        faults.cable(cluster, "w1", FOREVER)
+        assert (cluster.run(100).plugs["w1"].on, others[0].on) == (True, False)
 
 
 @pytest.mark.parametrize(
