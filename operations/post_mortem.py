@@ -9,13 +9,15 @@ from collections.abc import Sequence
 
 from homelab import shell
 from operations.condition import Condition, conditions_function
+from operations.node_errors import node_errors_function
 from operations.step import or_else
 
 
 def post_mortem_script(conditions: Sequence[Condition]) -> str:
     """Shell that prints the conditions that are not met, and the last log lines of each program."""
     names = ", ".join(condition.name for condition in conditions)
-    return conditions_function(conditions) + shell.script("operations/post_mortem.sh", names=names)
+    functions = conditions_function(conditions) + node_errors_function()
+    return functions + shell.script("operations/post_mortem.sh", names=names)
 
 
 def with_post_mortem(script: str, conditions: Sequence[Condition]) -> str:

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Prints the conditions that are not met, then the last log lines of the programs that may know the
-# cause. post_mortem.py puts the function `conditions` in front of this, which calls `ask` for each
-# condition.
+# cause. post_mortem.py puts two functions in front of this: `node_errors`, and `conditions`, which
+# calls `ask` for each condition.
 : "${names?}"
 ask() { # NAME PROBE LOOK
 	value=$(timeout 10 sh -c "$2" 2>&1) || {
@@ -18,11 +18,12 @@ echo "post-mortem of $(hostname):"
 all_met=yes
 conditions
 [ -z "$all_met" ] || echo "  all conditions are met: $names"
-# kubelet and etcd log no secrets
+# etcd logs the size of a value instead of the value. The others may quote an application.
 {
-	journalctl -u kubelet -n 400 -o cat --no-pager | grep '^[EF][0-9]' | tail -n 3 | print_log kubelet
+	journalctl -u kubelet -n 400 -o cat --no-pager | node_errors | tail -n 3 | print_log kubelet
 	journalctl -u containerd -u crio -n 200 -o cat --no-pager |
-		grep -E 'level=(error|fatal)' | tail -n 2 | print_log runtime
+		node_errors | tail -n 2 | print_log runtime
 	cat /var/log/pods/kube-system_etcd-*/etcd/*.log | tail -n 3 | print_log etcd
-	cat /var/log/pods/kube-system_kube-apiserver-*/*/*.log | tail -n 2 | print_log 'API server'
+	cat /var/log/pods/kube-system_kube-apiserver-*/kube-apiserver/*.log |
+		node_errors | tail -n 2 | print_log 'API server'
 } 2>/dev/null

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from homelab_tools.logs.harmless import NODE_LINES
+from operations.harmless import NODE_LINES
 
 # What journalctl or the runtime puts before each line. Both end their lines only with "\n".
 STAMP = re.compile(r"\d{4}-\d\d-\d\dT\S+ (?:std(?:out|err) [FP] |(?P<program>\S+?)(?:\[\d+\])?: ?)")

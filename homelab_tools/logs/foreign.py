@@ -1,7 +1,7 @@
 """Hide what the cluster's own programs quote from applications: commands, variables and output.
 
 No pattern finds every password. So an entry stays whole only if it is known to be about the node
-or about a pod of the toolkit. Of all others, only what harmless.py lists stays.
+or about a pod of the toolkit. Of all others, only what operations.harmless lists stays.
 """
 
 from __future__ import annotations
@@ -10,9 +10,10 @@ import re
 from collections.abc import Iterator
 from itertools import groupby
 
-from homelab_tools.logs import entries, harmless, own_pods
+from homelab_tools.logs import entries, own_pods
 from homelab_tools.logs.entries import Entry, Parts
 from homelab_tools.screens.files import HIDDEN
+from operations import harmless
 
 FILE = re.compile(r"^(==> /var/log/pods/\S+ <==\n)", re.MULTILINE)  # by `tail -v`
 CONTAINER = re.compile(r'to \\?"\w+Container\\?" for \\?"([^"\\]*)')

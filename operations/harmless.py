@@ -1,7 +1,9 @@
 """What is known to be harmless in the logs of Kubernetes and of the container runtime.
 
 The lists follow the sources of Kubernetes 1.36 and containerd 2. What they lack is hidden, so a
-new version can make the archive less useful, but not less safe.
+new version can make `homelab logs` and a post-mortem less useful, but not less safe.
+
+The patterns are for both Python and `grep -P`.
 """
 
 from __future__ import annotations
@@ -51,6 +53,7 @@ NODE_LINES = _any(
     r'Error: (unknown flag: --|invalid argument ".*" for "--)',
     r"Flag --[\w-]+ has been deprecated",
 )
+CRASH = r"(panic|fatal error): (runtime error|concurrent map|out of memory)"
 # The message of a structured entry is a constant by Kubernetes' rules. The few that are built at
 # run time have a colon or quotes before the variable part.
 # https://github.com/kubernetes/community/blob/master/contributors/devel/sig-instrumentation/migration-to-structured-logging.md
@@ -106,6 +109,6 @@ PHRASES = _any(
     r"^Container to stop|^container event discarded",
     r"^(Creat|Start|Stopp|Remov)(ing|ed) (container|pod sandbox)|^(Running|Ran) pod sandbox",
     # a crash
-    r"^(panic|fatal error): (runtime error|concurrent map|out of memory)|nil pointer dereference",
+    rf"^{CRASH}|nil pointer dereference",
     r"^goroutine \d+ \[running\]|(?<!\S)(k8s\.io|github\.com/containerd)/[\w./@-]+\.go:\d+",
 )
