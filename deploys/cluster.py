@@ -27,6 +27,7 @@ from deploys.networking import phases as networking
 from deploys.notify import phases as notify
 from deploys.own import phases as own
 from deploys.platform import phases as platform
+from deploys.removal import phases as removal
 from deploys.run import this_machine, this_run
 from deploys.runtime import phases as runtime
 from deploys.runtime_classes import phases as runtime_classes
@@ -51,6 +52,7 @@ PHASES = (
     update.rewrite_files,
     host.install_packages,
     host.configure,
+    removal.install,
     storage.install,
     networking.prepare,
     networking.change_before_repairs,
@@ -87,6 +89,7 @@ PHASES = (
     bgp.install,
     calico.install,
     health.verify,
+    removal.record,
     access.save_kubeconfigs,
     unattended.install,
     fencing.install,

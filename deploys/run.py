@@ -24,6 +24,7 @@ from deploys.membership.reading import read_running
 from deploys.membership.request import Command, read_request
 from deploys.preflight.conditions import problems
 from deploys.preflight.view import Problem
+from deploys.removal.ledger import FILES as SECRETS
 from deploys.subjects import SUBJECTS
 from facts.layer import Layers
 from facts.preflight.survey import Survey
@@ -164,7 +165,7 @@ def _read_survey(target: Host, site: Site, installs: bool) -> Survey:
     most = SUBJECTS.needed_packages(site, machine, container=False) if installs else ()
     survey: Survey = target.get_fact(
         MachineSurvey, vip=site.api.vip, minor=minor, packages=always,
-        own_kernel=tuple(name for name in most if name not in always), paths=PATHS,
+        own_kernel=tuple(name for name in most if name not in always), paths=(*PATHS, SECRETS),
     )  # fmt: skip
     survey.asked, survey.answered = before, time.time()
     return survey

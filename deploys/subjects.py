@@ -8,6 +8,7 @@ from operations.subject import Subjects
 FOLDERS = (
     "host",
     "firewall",
+    "removal",
     "storage",
     "networking",
     "balancer",

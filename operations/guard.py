@@ -10,7 +10,7 @@ from collections.abc import Generator, Sequence
 from functools import partial
 from shlex import quote
 
-from pyinfra.api import StringCommand, operation
+from pyinfra.api import FunctionCommand, StringCommand, operation
 
 from homelab import shell
 from homelab.paths import COME_BACK, HAPROXY_SOCKET, OWN_BACKEND
@@ -18,6 +18,7 @@ from operations.condition import Condition
 from operations.etcd import all_sound, etcdctl, is_leader, next_leader
 from operations.gate import wait_script
 from operations.step import step_script
+from operations.takeover import Takeover, require_successor
 
 TIMER = COME_BACK
 DISARM = f"systemctl stop {TIMER}.timer 2>/dev/null || :"
@@ -99,18 +100,26 @@ def serve_again() -> list[str]:
 
 @operation()
 def give_leadership_away(
-    address: str, others: Sequence[str], keep_vip: bool = False, keep_leadership: bool = False
-) -> Generator[StringCommand, None, None]:
+    address: str,
+    others: Sequence[str],
+    keep_vip: bool = False,
+    keep_leadership: bool = False,
+    takeover: Takeover | None = None,
+) -> Generator[FunctionCommand | StringCommand, None, None]:
     """Hand over VIP and leadership before a disruptive step; :func:`come_back` follows the step."""
     script = leave_script(
         address, others, PATIENCE_S, keep_vip=keep_vip, keep_leadership=keep_leadership
     )
+    yield from require_successor(takeover)
     yield StringCommand(script)
 
 
 @operation()
-def step_aside() -> Generator[StringCommand, None, None]:
+def step_aside(
+    takeover: Takeover | None = None,
+) -> Generator[FunctionCommand | StringCommand, None, None]:
     """As :func:`give_leadership_away`, for a machine without etcd: hand over the VIP."""
+    yield from require_successor(takeover)
     yield StringCommand(step_script(*stop_serving()))
 
 

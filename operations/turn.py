@@ -20,6 +20,7 @@ from operations import ceph, conditions, drain, etcd, gate, guard, health_check
 from operations.condition import Condition
 from operations.effects import Downtime
 from operations.run import Run
+from operations.takeover import Takeover
 
 NO_MEMBER_S = 60  # a machine that is no member only has to start HAProxy and keepalived
 
@@ -80,9 +81,12 @@ def turn(
             others=other_members(run, machine),
             keep_vip=keep_vip,
             keep_leadership=keep_leadership,
+            takeover=None if keep_vip else takeover_from(run, machine),
         )
     elif balances and not keep_vip and len(derived.balancers(site)) > 1:
-        guard.step_aside(name=f"{title}: {machine.name} hands over the VIP")
+        guard.step_aside(
+            name=f"{title}: {machine.name} hands over the VIP", takeover=takeover_from(run, machine)
+        )
     if evict:
         drain.evict_pods(
             name=f"{title}: pods of {machine.name} move away",
@@ -144,6 +148,12 @@ def is_balancer(run: Run, machine: Machine) -> bool:
     vip = run.layers.get((machine.name, "keepalived"))
     is_off = derived.is_node(machine) and vip is not None and bool(vip.stopped_units)
     return run.surveys[machine.name].balances and not is_off
+
+
+def takeover_from(run: Run, machine: Machine) -> Takeover:
+    """Return the running balancers that could take the VIP from this machine."""
+    others = (m for m in derived.balancers(run.site) if m != machine and m.name in run.surveys)
+    return Takeover(run.site.api.vip, tuple(m.name for m in others if is_balancer(run, m)))
 
 
 def _has_peers(run: Run, machine: Machine) -> bool:

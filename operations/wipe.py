@@ -11,7 +11,7 @@ from facts.preflight.survey import CLAIM, IDENTITY, RESTORING, TOKENS
 from homelab import shell
 from homelab.documents.job import STAMPS
 from homelab.documents.kept import WAY_BACK
-from homelab.paths import CALICO_STATE
+from homelab.paths import CALICO_STATE, REMOVAL, REMOVAL_SERVICE
 from operations.step import step_script
 
 WIPE_CALICO = shell.script("operations/wipe_calico.sh", calico=CALICO_STATE)
@@ -40,10 +40,21 @@ def reset_script() -> str:
     """Shell that stops the cluster's services and deletes all of the cluster's files."""
     stop = "systemctl disable --now {} 2>/dev/null || :"
     services = ("homelab-fencing", "keepalived", "haproxy", "homelab-serving-csrs.timer", "kubelet")
-    layers = shell.script(
-        "operations/wipe_layers.sh", applied=APPLIED, layers=ROLE_LAYERS, stamps=STAMPS
+    return step_script(
+        BEGIN,
+        *(stop.format(name) for name in services),
+        WIPE,
+        _delete_layers(*ROLE_LAYERS),
+        REMAINS,
+        # Last, because these keep a removed machine's units from starting, and let it wipe itself.
+        stop.format(REMOVAL_SERVICE),
+        _delete_layers("removal"),
+        f"rm -rf {REMOVAL}",
     )
-    return step_script(BEGIN, *(stop.format(name) for name in services), WIPE, layers, REMAINS)
+
+
+def _delete_layers(*names: str) -> str:
+    return shell.script("operations/wipe_layers.sh", applied=APPLIED, layers=names, stamps=STAMPS)
 
 
 @operation()

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Generator
 
-from pyinfra.api import StringCommand, operation
+from pyinfra.api import FunctionCommand, StringCommand, operation
 
 from homelab import shell
 from operations.drain import cordon_script, uncordon_script
 from operations.etcd import etcdctl, is_leader, next_leader
 from operations.kubeadm import OWN_KUBECTL, claim_machine
 from operations.step import AGAIN, step_script
+from operations.takeover import Takeover, require_successor
 
 
 @operation()
@@ -45,8 +46,11 @@ def give_away_script(site: str, address: str) -> str:
 
 
 @operation()
-def give_away(site: str, address: str) -> Generator[StringCommand, None, None]:
+def give_away(
+    site: str, address: str, takeover: Takeover | None = None
+) -> Generator[FunctionCommand | StringCommand, None, None]:
     """See :func:`give_away_script`."""
+    yield from require_successor(takeover)
     yield StringCommand(give_away_script(site, address))
 
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 from deploys.backup import last_passwords
 from deploys.backup.volumes import leaving
 from deploys.kubeadm.steps import leave
+from deploys.removal import steps as removal
+from homelab.site import derived
 from homelab.site.model import Machine
 from operations.phase import phase
 
@@ -33,6 +35,16 @@ def remove(plan: leave.Plan, machine: Machine) -> None:
         leave.give_away(plan, machine)
     if machine == plan.anchor:
         leave.forget_machine(plan)
+
+
+def _has_removed_dead_machine(plan: leave.Plan) -> bool:
+    return plan.anchor is not None and plan.leaving[0].name not in plan.reachable
+
+
+@phase("Remove from the cluster", when=_has_removed_dead_machine, after="record the removal")
+def disclose(plan: leave.Plan, machine: Machine) -> None:
+    if machine in derived.control_planes(plan.run.site):
+        removal.disclose(plan.run, machine, plan.leaving[0], speaks=machine == plan.anchor)
 
 
 @phase("Wipe", after="wipe")

@@ -8,6 +8,7 @@ from datetime import timedelta
 
 from homelab.documents.document import Document
 from homelab.documents.text import enable_unit, unit
+from homelab.paths import REMOVAL_SERVICE, REMOVED
 from homelab.site.model import Site
 
 UNITS = "/etc/systemd/system"
@@ -20,6 +21,7 @@ NO_RETRY = 75  # exit code of a failure that only the timer's next run should tr
 # With that, busy pods keep over 80 % of twelve threads during a job, but less than half of two.
 SLICE = "homelab.slice"
 ON_CONTROL_PLANE = "ConditionPathExists=/etc/kubernetes/admin.conf"
+UNLESS_REMOVED = f"After={REMOVAL_SERVICE}\nConditionPathExists=!{REMOVED}"  # see deploys/removal
 _STAMP = (
     f"mkdir -p {STAMPS}; if [ $$SERVICE_RESULT = success ]; "
     "then touch $$0.done; rm -f $$0.failed; else : >>$$0.failed; fi"
@@ -48,6 +50,7 @@ class Job:
 [Unit]
 Description={self.what}
 {self.unit_lines}
+{UNLESS_REMOVED}
 
 [Service]
 Type=oneshot

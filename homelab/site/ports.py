@@ -21,6 +21,7 @@ MESH_PORT, MESH_NODE_PORT = 8379, 32379  # of the mesh's API server: on the VIP,
 PROXY_HEALTH = 10256  # of kube-proxy, or of Cilium in its place
 KUBELET = 10250
 MDNS = 5353
+REMOVAL_PORT = 1021  # assigned to no service (RFC 4727), and only root can bind it
 
 Protocol = Literal["tcp", "udp", "icmp", "vrrp", "esp", "any"]
 
@@ -87,11 +88,13 @@ def ports(site: Site, machine: Machine) -> tuple[Port, ...]:
     ]
     if site.network.mdns and derived.is_node(machine):
         opened.append(_port("udp", MDNS, "subnet", ANYONE, "network.mdns"))
+    # Not among the needed ports, which no range in network.ports may include.
+    opened.append(_port("udp", REMOVAL_PORT, "subnet", "homelab-removal", "news of a removal"))
     return _sorted([*needed_ports(site, machine), *opened])
 
 
 def needed_ports(site: Site, machine: Machine) -> tuple[Port, ...]:
-    """The ports of the machine without those of ``network.ports`` and ``network.mdns``."""
+    """The ports of the machine that ``network.ports`` must leave alone."""
     found = [*_every(machine), *_balancer(site, machine)]
     if derived.is_node(machine):
         found += [*_node(site), *_pod_network(site)]

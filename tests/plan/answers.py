@@ -8,6 +8,7 @@ that occurs in the command. A command without an answer succeeds with no output.
 from __future__ import annotations
 
 import base64
+import hashlib
 import json
 from collections.abc import Callable
 from pathlib import Path
@@ -19,6 +20,8 @@ from deploys.kubeadm.documents import apiserver
 from deploys.membership.phases import identity_of
 from deploys.membership.protections import PATHS
 from deploys.notify.documents import RECEIVER
+from deploys.removal.ledger import Ledger, hash_of
+from deploys.removal.reading import READ
 from deploys.run import Run
 from deploys.runtime.steps import pin_artefacts
 from deploys.storage.documents import RULES
@@ -32,7 +35,7 @@ from homelab.artefacts import images, table
 from homelab.artefacts.images import images_of
 from homelab.documents import job
 from homelab.documents.document import Layer
-from homelab.paths import CONTROL_PLANE
+from homelab.paths import CONTROL_PLANE, REMOVAL
 from homelab.site import derived
 from homelab.site.model import Machine, Site
 from operations.artefacts import Images, Installed
@@ -107,10 +110,22 @@ def member_lines(site: Site, machine: Machine) -> list[str]:
         lines += [f"@etcd-name {machine.name}", "@remains /var/lib/etcd/member"]
     if machine in derived.nodes(site):
         lines.append(f"@node-name {machine.name}")
-    lines += [f"@path {path}" for path in _paths(site, machine)]
+    lines += [f"@path {path}" for path in (*_paths(site, machine), *removal_paths(site, machine))]
     lines += ["@audits"] * (machine in planes and site.kubernetes.audit_log)
     lines += ["@balances", listens(6443, "haproxy")] * ("balancer" in machine.roles)
     return [*lines, f"@identity {identity_of(site, machine, parse(lines)).text}"]
+
+
+def removal_secret(name: str) -> str:
+    return hashlib.sha256(name.encode()).hexdigest()
+
+
+def removal_paths(site: Site, machine: Machine) -> list[str]:
+    """The files with the secrets that prove a removal."""
+    members = {hash_of(removal_secret(one.name)): one.name for one in site.machines}
+    lists = Ledger(members).files if machine in derived.control_planes(site) else {}
+    own = f"own.{hash_of(removal_secret(machine.name))}"
+    return [f"{REMOVAL}/{name}" for name in (own, *lists)]
 
 
 def _paths(site: Site, machine: Machine) -> list[str]:
@@ -127,6 +142,7 @@ def _declared(run: Run, machine: Machine, survey: list[str], dead=()) -> list[An
     places = "\n".join(m.name for m in derived.nodes(site)[:2])
     found: list[Answer] = [
         (SURVEY, "\n".join(survey)),
+        (READ, "\n".join(removal_secret(one.name) for one in site.machines)),
         (f"cat {apiserver.ENCRYPTION}", apiserver.encryption(site, run.encryption_key).text),
         *_layers(SUBJECTS.layers_to_read(run, machine), layer_in_force),
         ("echo met; else echo open", "met"),

@@ -91,6 +91,7 @@ def test_a_new_worker_and_a_reinstalled_control_plane_join(tmp_path: Path) -> No
     assert changes["Control planes: cp3, etcd learner announced"] == ["cp3"]
     assert changes["Workers: join"] == ["w2"]
     assert "First control plane: certificates" not in changes
+    assert changes.pop("Control planes: the machines' secrets") == ["cp1", "cp2", "cp3"]
     touched = {machine for hosts in changes.values() for machine in hosts}
     assert touched == {"cp1", "cp3", "w2"}
     assert {step for step, hosts in changes.items() if "cp1" in hosts} == {

@@ -140,6 +140,7 @@ def test_a_dead_machine_is_removed_by_the_others(tmp_path: Path) -> None:
     assert ran.changes == [
         ("Leave: etcd member cp3", ["cp1"]),
         ("Leave: node cp3", ["cp1"]),
+        ("Leave: cp3 stops itself if it returns", ["cp1", "cp2"]),
     ]
 
 

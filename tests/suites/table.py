@@ -206,7 +206,7 @@ _ALL = (
              options=(*LONG, BRIDGE), HOMELAB_CONTROL_PLANES="1", HOMELAB_WORKERS="1"),
     _cluster("backup", "restores: interrupted, on blank machines, with new keys", "8_backup",
              options=(*LONG, BRIDGE)),
-    _cluster("members", "machines leave and join", "8_members"),
+    _cluster("members", "machines leave, return and join", "8_members", "8_removed"),
     _cluster("roles", "a control plane and a worker swap their roles, and one gets a new name",
              "8_roles", options=(*LONG, BRIDGE)),
     _cluster("old-inventory", "edited inventories are refused, and lose no write; a deleted node",

@@ -14,7 +14,7 @@ CONFIG = "/etc/haproxy/haproxy.cfg"
 SOCKET = paths.HAPROXY_SOCKET
 AGENT = "/etc/haproxy/homelab-agent.lua"
 # "1" while HAProxy is not running; keepalived watches this file by inotify.
-STATE = "/run/homelab/haproxy.down"
+STATE = paths.HAPROXY_DOWN
 DRAIN = "/usr/local/lib/homelab/drain"
 # Short, because the old process of a reload checks no server.
 HARD_STOP_S = 60

@@ -38,11 +38,12 @@ from homelab.documents.text import (
     unit,
 )
 from homelab.documents.traits import Traits
+from homelab.paths import VIP_CHECK
 from homelab.site import derived
 from homelab.site.model import Machine, Site
 
 CONFIG = "/etc/keepalived/keepalived.conf"
-SCRIPT = "/usr/local/lib/homelab/check-haproxy"
+SCRIPT = VIP_CHECK
 RELEASE = "/usr/local/lib/homelab/release-vip"
 ON_STOP = "/etc/systemd/system/keepalived.service.d/homelab-stop.conf"
 # After a boot, LACP needs some seconds until adverts arrive. A keepalived that starts earlier

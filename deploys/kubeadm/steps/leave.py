@@ -11,12 +11,14 @@ from pyinfra.api.exceptions import DeployError
 from deploys.backup.volumes.leaving import check_volumes
 from deploys.kubeadm import operations as membership
 from deploys.kubeadm import quorum
+from deploys.removal.reading import secrets_of
 from facts.kubernetes.etcd import Etcd
 from homelab.site import derived
 from homelab.site.model import Machine, Role
 from operations.effects import Downtime, interrupts
 from operations.errors import WrongValue
 from operations.run import Run
+from operations.turn import takeover_from
 from operations.wipe import reset_machine
 
 
@@ -40,9 +42,22 @@ def plan_once(run: Run) -> Plan:
     with _turn:
         if not _plan:
             plan = _make_plan(run)
-            to_save = check_volumes(plan.run, plan.leaving, plan.reachable, plan.anchor)
+            to_save = check_volumes(
+                plan.run, _with_current_volumes(plan), plan.reachable, plan.anchor
+            )
             _plan.append(replace(plan, to_save=to_save))
         return _plan[0]
+
+
+def _with_current_volumes(plan: Plan) -> list[Machine]:
+    """Return the leaving machines, without those that have returned after their removal. Their old
+    data would become the newest backup of claims that have moved on."""
+    returned = [one for one in plan.leaving if secrets_of(plan.run).is_removed(one.name)]
+    for one in returned:
+        logger.warning(
+            f"{one.name} was removed before: its volume folders stay, with no new backup"
+        )
+    return [one for one in plan.leaving if one not in returned]
 
 
 def _make_plan(run: Run) -> Plan:
@@ -158,6 +173,7 @@ def give_away(plan: Plan, machine: Machine) -> None:
             name="Leave: VIP and etcd's leadership",
             site=plan.run.site.name,
             address=machine.address,
+            takeover=takeover_from(plan.run, machine),
         )
 
 

@@ -39,11 +39,11 @@ def test_without_ingress_the_world_reaches_nothing() -> None:
     assert {port for m in site.machines for port in reach(site, m.name, "world")} == {"icmp"}
 
 
-def test_the_node_subnet_reaches_ssh_and_the_balanced_api() -> None:
+def test_the_node_subnet_reaches_ssh_the_balanced_api_and_the_news_of_removals() -> None:
     site = changed({})
-    assert reach(site, "n1", "subnet") == {"22/tcp", "8443/tcp"}
-    assert reach(site, "n4", "subnet") == {"22/tcp"}
-    assert reach(site, "n1", "admin") == reach(site, "n1", "subnet")
+    assert reach(site, "n1", "subnet") == {"22/tcp", "8443/tcp", "1021/udp"}
+    assert reach(site, "n4", "subnet") == {"22/tcp", "1021/udp"}
+    assert reach(site, "n1", "admin") == {"22/tcp", "8443/tcp"}
 
 
 def test_pods_reach_the_api_the_kubelet_and_node_ports() -> None:
@@ -100,6 +100,7 @@ def test_separate_balancers_use_the_apis_port() -> None:
         "443/tcp",
         "6443/tcp",
         "8404/tcp",
+        "1021/udp",
         "icmp",
         "vrrp",
     }

@@ -1,0 +1,113 @@
+"""Ask the subnet whether this machine was removed, and answer the other machines' questions.
+
+A question is "?" and the SHA-256 of the machine's secret. The only answer is "!" and that secret.
+Both are broadcasts: the control planes may have new addresses, and a successor may have this
+machine's address, which a unicast packet's ARP request would take from it.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import os
+import socket
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+# For this long a boot waits for an answer. A running control plane needs a millisecond.
+BOOT_S = 1.0
+# Spanning tree may block a new link for 50 s. When that ends, the answer must come before
+# keepalived takes the VIP, and before kubelet's next try to register its node.
+OFTEN_S, OFTEN_FOR_S, SELDOM_S = 0.25, 60.0, 5.0
+ARP = 0x0806
+
+
+def hash_of(secret: bytes) -> str:
+    return hashlib.sha256(secret).hexdigest()
+
+
+class Listener:
+    """Reads the files of ledger.py at each use, so a deploy or a reset needs no restart."""
+
+    def __init__(self, folder: Path, broadcast: str, port: int) -> None:
+        self.folder, self.everyone = folder, (broadcast, port)
+        self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
+        self.socket.bind(("", port))
+
+    def is_removed(self, seconds: float) -> bool:
+        """Ask once, and listen for ``seconds``."""
+        own = [file.suffix[1:] for file in self.folder.glob("own.*")]
+        for one in own:
+            self._send(b"?" + one.encode())
+        end = time.monotonic() + seconds
+        while (left := end - time.monotonic()) > 0:
+            self.socket.settimeout(left)
+            with contextlib.suppress(OSError):  # the time-out, or a file that a deploy has deleted
+                packet = self.socket.recv(100)
+                if packet[:1] == b"!" and hash_of(packet[1:]) in own:
+                    return True
+                for file in self.folder.glob("disclosed.*"):
+                    if packet == b"?" + file.name.split(".")[1].encode():
+                        self._send(b"!" + file.read_bytes().strip())
+        return False
+
+    def _send(self, packet: bytes) -> None:
+        with contextlib.suppress(OSError):  # the link may be down
+            self.socket.sendto(packet, self.everyone)
+
+
+def is_taken(interface: str, address: str) -> bool:
+    """Return whether another machine answers an ARP probe, which changes no cache: RFC 5227."""
+    wanted, end = socket.inet_aton(address), time.monotonic() + 1
+    with (
+        contextlib.suppress(OSError),
+        socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM) as link,
+    ):
+        link.bind((interface, ARP))
+        own = link.getsockname()[4]
+        request = bytes.fromhex("0001 0800 06 04 0001") + own + bytes(4 + 6) + wanted
+        link.sendto(request, (interface, ARP, 0, 0, b"\xff" * 6))
+        while (left := end - time.monotonic()) > 0:
+            link.settimeout(left)
+            reply = link.recv(100)
+            if reply[6:8] == b"\0\2" and reply[8:14] != own and reply[14:18] == wanted:
+                return True
+    return False
+
+
+def let_units_start() -> None:
+    """Tell systemd that the units after this one may start: sd_notify(3)."""
+    if path := os.environ.pop("NOTIFY_SOCKET", ""):
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+            systemd.sendto(b"READY=1", "\0" + path[1:] if path[0] == "@" else path)
+
+
+def wait_for_removal(listener: Listener) -> None:
+    start = time.monotonic()
+    while not listener.is_removed(OFTEN_S if time.monotonic() - start < OFTEN_FOR_S else SELDOM_S):
+        if time.monotonic() - start >= BOOT_S:
+            let_units_start()
+
+
+def main(mark: str, broadcast: str, port: str, interface: str, address: str, *units: str) -> None:
+    if not Path(mark).exists():
+        wait_for_removal(Listener(Path(mark).parent, broadcast, int(port)))
+    try:
+        Path(mark).touch()
+    except OSError as error:  # a full disk: the units must stop all the same
+        print(error, flush=True)
+    let_units_start()
+    print("this machine was removed from its cluster, so its services stay off", flush=True)
+    for unit in units:  # one by one, because systemctl fails for a unit that this machine lacks
+        subprocess.run(["systemctl", "stop", "--no-block", unit], capture_output=True, check=False)
+    while not is_taken(interface, address):
+        time.sleep(SELDOM_S)
+    print(f"another machine has the address {address}, so this one switches off", flush=True)
+    subprocess.run(["systemctl", "poweroff"], check=False)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
