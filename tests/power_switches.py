@@ -21,7 +21,7 @@ class Plug(ThreadingHTTPServer):
         super().__init__(address, _Handler)
         self.kind, self.password, self.switched = kind, password, switched
         self.on, self.mac, self.port = True, "02:00:00:00:00:01", self.server_address[1]
-        self.dead = self.stuck = False
+        self.dead = self.stuck = self.keeps_timer = False
         self.refusals = []  # the statuses of a Shelly's next answers
         self.changes, self.back_s, self._timer = [], 0, None
         self.delays = []  # of Tasmota's backlog, in seconds
@@ -117,9 +117,9 @@ class _Handler(BaseHTTPRequestHandler):
             return 401, {}, ("WWW-Authenticate", challenge)
         if path != "/relay/0":
             return 404, {}
-        if "turn" in query:
+        if "turn" in query and not (plug.keeps_timer and plug.has_timer()):
             plug.turn(query["turn"] == "on", int(query.get("timer", 0)))
-        return 200, {"ison": plug.on}
+        return 200, {"ison": plug.on, "has_timer": plug.has_timer()}
 
     def redfish(self, plug, path, _):
         if not self._basic(plug):

@@ -1,7 +1,6 @@
 """What can happen to a cluster. Each function begins its fault at once, and plans its end."""
 
 from collections import Counter
-from dataclasses import dataclass
 from types import SimpleNamespace
 
 from tests.simulation.network import PLUGS
@@ -12,23 +11,9 @@ PANIC_S, WATCHDOG_S = 10, 120  # kernel.panic and RuntimeWatchdogSec
 BOOT_S = 110  # at most
 
 
-@dataclass
-class Obstacle:
-    """A fault that takes a control plane or a power switch away, until ``end``."""
-
-    cluster: object
-    names: tuple
-    end: float
-
-    def hinders(self, cut):
-        """Return until when it may keep the services from undoing this cut."""
-        needed = {PLUGS, cut.plug, *self.cluster.planes} - {cut.plug.name}
-        return self.end if needed & {*self.names} and self.end > cut.at else 0
-
-
 def power_cut(cluster, names, seconds):
     """Of one machine's power supply, or of a circuit. They boot at different speeds."""
-    cluster.judge.outage(names, seconds)
+    cluster.judge.outage(names, seconds + 20 * (seconds > 2))  # with the boot
     _begin(cluster, f"{', '.join(names)} without power", names, seconds, BOOT_S)
     for name in names:
         machine = cluster.machines[name]
@@ -58,6 +43,12 @@ def stuck_kubelet(cluster, name, seconds):
     node = cluster.nodes[name]
     _begin(cluster, f"the kubelet of {name} hangs", (), seconds)
     _count(cluster, vars(node), ["is_stuck"], seconds)
+
+
+def webhook(cluster, name):
+    """It runs on this node, and each deletion of a pod there waits for it."""
+    cluster.clock.log(f"FAULT: a webhook runs on {name}")
+    cluster.nodes[name].has_webhook = True
 
 
 def cable(cluster, name, seconds):
@@ -201,7 +192,7 @@ def _freeze(cluster, name, what, seconds, then):
 def _begin(cluster, what, names, seconds, recovery_s=0):
     cluster.clock.log(f"FAULT: {what}" + f", for {seconds:.0f} s" * (seconds < FOREVER))
     end = cluster.clock.now + seconds + recovery_s
-    cluster.judge.obstacles.append(Obstacle(cluster, tuple(names), end))
+    cluster.judge.obstacles.append((tuple(names), end))
 
 
 def _count(cluster, counts, keys, seconds):

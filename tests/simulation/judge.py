@@ -6,6 +6,8 @@ docs/operate/fencing.md names each assumption.
 from dataclasses import dataclass
 from functools import partial
 
+from tests.simulation.network import PLUGS
+
 BACK_S = 60  # until a machine has power again, and the owner is told
 FENCED_S = 40
 OUTAGE_S = 10  # a shorter one may pass between two probes
@@ -17,6 +19,7 @@ DELETED = "a pod is deleted on a node without the taint"
 LAST = "a node is cut for being the last to return"
 PLANNED = "a node is cut during planned work"
 LEFT_OFF = "a machine is left off"
+WOKEN = "a plug that was off is switched on"
 UNTOLD = "the owner is not told"
 SLOW = "a dead node is not fenced in time"
 HASTY = "a node is cut without enough evidence"
@@ -41,7 +44,7 @@ class Judge:
         self.cluster, self.clock = cluster, cluster.clock
         self.cuts, self.taints, self.messages, self.harms = [], [], [], []
         self.spared = {}  # by node: the property that protects it until its next renewal
-        self.obstacles = []  # the faults, of which `hinders` says what they take away
+        self.obstacles = []  # of each fault: what it takes away, and when it ends
         self._renewals = {}  # by node: the times
         self._deaf = {}  # by control plane and node: since when its probes have had no answer
         self._sure = {}  # by node: the control planes that have missed it since its last renewal
@@ -91,15 +94,19 @@ class Judge:
     def told(self, _plane, title, text):
         self.messages.append((self.clock.now, title, text))
 
-    def cut(self, plug):
+    def cut(self, plug, by):
         name, now = plug.name, self.clock.now
         if name in self.spared:
             self._harm(self.spared[name], name)
         if why := self._doubt(name):
             self._harm(HASTY, f"{name}: {why}")
-        said_off = not plug.kind.startswith("fence_") and now - plug.said_off < 15
+        said_off = not plug.kind.startswith("fence_") and not plug.said.get(by, True)
         self.cuts.append(cut := Cut(now, plug, plug.feeds.name, said_off))
         self.clock.after(BACK_S, partial(self._check_cut, cut))
+
+    def switched_on(self, plug):
+        if not plug.kind.startswith("fence_") and self.clock.now - plug.said_on > HOUR_S / 4:
+            self._harm(WOKEN, plug.name)
 
     # What a scenario demands
 
@@ -122,10 +129,12 @@ class Judge:
         is_fenced = cut.victim == name and any(at >= cut.at and n == name for at, n in self.taints)
         may_stay_off = cut.said_off or (is_fenced and name not in self.cluster.power_on)
         is_off = not plug.on and plug.changed == cut.at and not may_stay_off
-        is_untold = not any(at >= cut.at and name in title for at, title, _ in self.messages)
+        titles = [f"{name}: check its power switch", *[f"{name} is fenced"] * is_fenced]
+        titles += [f"{name}: switching off has failed"] * cut.said_off
+        is_untold = not any(at >= cut.at and title in titles for at, title, _ in self.messages)
         # A smart plug has a timer. All else needs a control plane that runs and reaches the switch.
         has_timer = not plug.kind.startswith("fence_")
-        hindered = max((one.hinders(cut) for one in self.obstacles), default=0)
+        hindered = self._hindered(cut)
         if is_off and has_timer:
             self._harm(LEFT_OFF, cut.victim)
         elif (is_off or is_untold) and hindered + BACK_S > self.clock.now:
@@ -134,6 +143,16 @@ class Judge:
             self._harm(LEFT_OFF, cut.victim)
         elif is_untold:
             self._harm(UNTOLD, f"of the cut of {name}")
+
+    def _hindered(self, cut):
+        """Return until when faults keep every control plane that is left from the switch."""
+
+        def until(name):
+            ends = (end for names, end in self.obstacles if name in names and end > cut.at)
+            return max(ends, default=0)
+
+        left = {*self.cluster.planes} - {cut.plug.name, cut.victim}
+        return max(until(PLUGS), until(cut.plug), min(map(until, left)))
 
     def _doubt(self, name):
         """Return what speaks against a cut that this node's switch gets at this moment."""

@@ -9,6 +9,7 @@ from deploys.fencing.programs.api import ANSWER_S, CONFLICT, NOT_FOUND, ApiError
 from tests.simulation.clock import current
 
 RENEW_S, GRACE_S = 10, 50
+PODS = 20  # of a node with a webhook
 ELECTION_S = 1, 2
 RETRY_S = 0.2, 7  # the backoff of kubelet's Lease controller
 
@@ -104,6 +105,8 @@ class Node:
         if self._boot != self.machine.booted:  # the Node's status has the boot ID
             self._boot, self.version = self.machine.booted, self.version + 1
         self.renewed = cluster.clock.now
+        if self.taints and self.has_webhook:  # it is back, so Kubernetes deletes the pods
+            self.pod = 0
         if not (self.taints or self.pod):
             self.pod = self.renewed
         cluster.judge.renewed(self.name)
@@ -152,12 +155,17 @@ def _handle(cluster, method, path, body):
     node = nodes[name]
     if "/pods" in path and method == "GET":
         about = {"name": name, "namespace": "default", "uid": node.pod}
-        return {"items": [{"metadata": about, "spec": {}}] * bool(node.pod)}
+        return {
+            "items": [{"metadata": about, "spec": {}}]
+            * bool(node.pod)
+            * (PODS if node.has_webhook else 1)
+        }
     if method == "DELETE":
         if body["preconditions"]["uid"] != node.pod:
             raise ApiError("no such pod", NOT_FOUND)
         if node.has_webhook:
-            raise ApiError("failed calling webhook", 500)
+            current().sleep(ANSWER_S)
+            raise ApiError("the API does not answer")
         node.pod = 0
         cluster.judge.pod_deleted(name)
     if method == "PATCH":

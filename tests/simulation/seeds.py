@@ -60,7 +60,7 @@ def _bad_minutes(cluster):
             clock.after(chance.uniform(0, 100), begin)
     cluster.run(120)
     cluster.triggers.clear()
-    while (left := max([0, *(one.end for one in cluster.judge.obstacles)]) + 70 - clock.now) > 1:
+    while (left := max([0, *(end for _, end in cluster.judge.obstacles)]) + 70 - clock.now) > 1:
         cluster.run(left)
 
 
@@ -141,6 +141,7 @@ def _any_fault(cluster, target):
         partial(_common_outage, cluster),
         partial(_of_a_switch, cluster, target),
         partial(faults.stuck_kubelet, cluster, node, seconds),
+        partial(faults.webhook, cluster, target),
         partial(faults.one_way_loss, cluster, machine, some, seconds),
         partial(faults.lost_replies, cluster, plane, seconds),
         partial(faults.restart, cluster, plane),

@@ -10,6 +10,7 @@ from tests.simulation.network import PLUGS
 
 KINDS = "tasmota", "shelly", "fence_ipmilan"
 BACKLOG_S = 0.2  # between two commands: Tasmota's SetOption34
+POWER_WAIT_S = 2  # of fence_ipmilan, after which it reads the state again
 
 
 class Plug:
@@ -19,7 +20,8 @@ class Plug:
         self.cluster, self.name, self.kind, self.feeds = cluster, name, kind, feeds
         self.on, self.dead, self.changed = True, 0, -1e9
         self.lag_s = 0  # for so long, it reports the state before its last change
-        self.says_on, self.said_off = 0, -1e9  # and when it last has said off
+        self.says_on = 0
+        self.said, self.said_on = {}, -1e9  # its last report by control plane; when one was "on"
         self._timers, self._backlog = 0, []
 
     @property
@@ -32,15 +34,18 @@ class Plug:
             return
         self.on, self.changed = on, self.cluster.clock.now
         self.cluster.clock.log(f"the switch of {self.name} goes {'on' if on else 'off'}")
+        if by and on:
+            self.cluster.judge.switched_on(self)
         if by and not on:
-            self.cluster.judge.cut(self)
+            self.cluster.judge.cut(self, by)
             self.cluster.happened("cut")
         self.feeds.power("switch", on)
 
     def reported(self):
         is_stale = self.cluster.clock.now - self.changed < self.lag_s
         is_on = bool(self.says_on) or self.on != is_stale
-        self.said_off = self.said_off if is_on else self.cluster.clock.now
+        self.said[current().machine.name] = is_on
+        self.said_on = self.cluster.clock.now if is_on else self.said_on
         return is_on
 
     def shelly(self, by, path, query):
@@ -51,7 +56,7 @@ class Plug:
             self.turn(query["turn"] == "on", by)
             back_s = float(query.get("timer", 0))
             self._set_timer(back_s, lambda: back_s and self.turn(not self.on))
-        return {"ison": self.reported()}
+        return {"ison": self.reported(), "has_timer": "timer" in query}
 
     def tasmota(self, by, _, query):
         """As CommandHandler and CmndBacklog in Tasmota's support_command.ino: each command ends the
@@ -100,7 +105,9 @@ def agent(cluster, switch, action):
             return 0, "Success"
         return (0, "Status: ON") if plug.reported() else (2, "Status: OFF")
 
-    return _ask(cluster, switch, answer, 2, AGENT_S)
+    found = _ask(cluster, switch, answer, 1, AGENT_S)
+    current().sleep(0 if action == "status" else POWER_WAIT_S + cluster.chance.uniform(0, 1))
+    return found
 
 
 def _ask(cluster, switch, answer, slowest_s, limit_s):

@@ -20,12 +20,9 @@ PROBE_S = 1
 SETTLE_S = 3  # an idle machine runs on its power supply's capacitors for a moment
 START_S = 10  # from the last look before the cut
 CONFIRM_S = UNDO_S - 5  # from then until the taint, after which the others switch on
+DELETE_S = 60  # by then Kubernetes deletes the pods too
 BACK_S = 45  # until a smart plug comes on by itself
 Result = TypeVar("Result")
-
-
-class DoubtError(Failure):
-    """The cut may have hit a machine that runs."""
 
 
 @dataclass
@@ -62,21 +59,31 @@ class Cut:
         try:
             then = self._cut(switch, was_off)
         except (Failure, OSError) as failure:
-            if was_off and not isinstance(failure, DoubtError):
-                self._report(failure)
+            if was_off:
+                self._report(Failure(f"Its plug was found off, and is left as it is; {failure}"))
             else:
                 self.power_on.undo(self.case, device, str(failure))
             return
+        self.messages.send(f"{name} is fenced", then, self.case.renewed)
+        last = OFF if name in self.settings.power_on and not was_off else None
+        try:  # before the deletions, which may take so long that the cut would be undone
+            if self._advance(last):
+                self.power_on.follow(replace(shared, case=self.case if last else None))
+        finally:
+            self._delete_pods()
+
+    def _delete_pods(self) -> None:
+        name = self.case.machine
         try:
-            pods = f"Deleted pods: {', '.join(taint.delete_pods(self.api, name)) or 'none'}"
+            say(f"deleted pods: {', '.join(taint.delete_pods(self.api, name, DELETE_S)) or 'none'}")
         except Failure as left:  # for example, a webhook has run on that machine
-            pods = str(left)
-        self.messages.send(f"{name} is fenced", f"{then}\n{pods}", self.case.renewed)
-        self._advance(OFF if name in self.settings.power_on and not was_off else None)
+            self.messages.send(f"{name}: pods are left", str(left), self.case.renewed)
 
     def _cut(self, switch: Switch, was_off: bool) -> str:
         """Switch off, look again, and set the taint. Returns the text for the owner."""
         name = self.case.machine
+        if was_off and switch.is_on():
+            raise Failure("somebody has switched its plug on again")
         self._require_time(START_S)
         say(f"switching {name} off")
         try:
@@ -99,25 +106,25 @@ class Cut:
         return f"{name} was silent, so it was switched off, and stays off."
 
     def _look(self, seconds: float) -> None:
-        """Raise DoubtError unless the machine is silent for so long, and all others answer then."""
+        """Raise Failure unless the machine is silent for so long, and all others answer then."""
         name = self.case.machine
         if reach.answering([self.settings.addresses[name]], seconds):
-            raise DoubtError(f"{name} answers")
+            raise Failure(f"{name} answers")
         if silent := self.others.keys() - reach.answering([*self.others], seconds):
             names = ", ".join(sorted(self.others[address] for address in silent))
-            raise DoubtError(f"there is no answer from {names} either")
+            raise Failure(f"there is no answer from {names} either")
 
     def _require_lease(self) -> None:
-        """Raise DoubtError if kubelet has been back. Until then, it starts no pod after a boot."""
+        """Raise Failure if kubelet has been back. Until then, it starts no pod after a boot."""
         name = self.case.machine
         if taint.renewals(self.api).get(name, "") != self.case.renewed:
-            raise DoubtError(f"{name} has renewed its Lease")
+            raise Failure(f"{name} has renewed its Lease")
         self._require_time(CONFIRM_S)
 
     def _require_time(self, seconds: float) -> None:
-        """Raise DoubtError if the last look is too old. This process may have stood still."""
+        """Raise Failure if the last look is too old. This process may have stood still."""
         if time.monotonic() - self._began > seconds:
-            raise DoubtError(f"it has taken {self.settings.machine} more than {seconds} s")
+            raise Failure(f"it has taken {self.settings.machine} more than {seconds} s")
 
     def _patiently(self, request: Callable[[], Result]) -> Result:
         """Repeat a request that gets no answer, which is better than a needless reboot."""

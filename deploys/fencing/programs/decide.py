@@ -97,8 +97,7 @@ def obstacle(world: World, name: str) -> str:
         if said == "planned":
             return node.excuse or node.outage or f"{plane} has seen planned work or an outage"
     for other, one in world.nodes.items():
-        is_alive = one.age < min(node.age - LATE * unit, STALE * unit)  # after this machine's end
-        if other != name and (one.tainted or not is_alive):
+        if other != name and (one.tainted or one.age >= STALE * unit):
             return f"{other} is silent or fenced too"
     if votes.get(world.me) != "silent" or 2 * [*votes.values()].count("silent") <= len(votes):
         return "no majority of the control planes has confirmed its silence"

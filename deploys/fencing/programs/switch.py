@@ -83,9 +83,9 @@ class Switch:
             # below, ends the running Delay: CommandHandler in Tasmota's support_command.ino.
             delays = f"Delay {back_s};" * 10
             later = f"Backlog {command};{delays}{self._relay()} on"
-            if not back_s:
-                self._end_backlog()
             self._tasmota(later if back_s else command)
+            if not back_s:  # last, so that no lost request leaves it off without its timer
+                self._end_backlog()
         elif self.agent == "shelly":
             self._get(f"/relay/{self.plug or 0}?turn={word}" + f"&timer={back_s}" * bool(back_s))
         else:
@@ -103,6 +103,8 @@ class Switch:
                 raise self._failure("has come on again")
         elif self.agent == "shelly":
             self.set(False)
+            if self._get(f"/relay/{self.plug or 0}").get("has_timer"):
+                raise self._failure("keeps its timer")
 
     def device(self) -> str:
         """The MAC address of a smart plug, whose IP address DHCP may give to another plug."""

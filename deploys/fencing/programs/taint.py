@@ -5,6 +5,8 @@ https://kubernetes.io/docs/concepts/cluster-administration/node-shutdown/#non-gr
 
 from __future__ import annotations
 
+import math
+import time
 from collections import defaultdict
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -76,9 +78,9 @@ def fence(api: Api, name: str) -> list[str]:
     return delete_pods(api, name)
 
 
-def delete_pods(api: Api, name: str) -> list[str]:
+def delete_pods(api: Api, name: str, seconds: float = math.inf) -> list[str]:
     """Force-delete the pods of a node that has the taint, and return their names."""
-    pods = old_pods(api, name)
+    pods, end = old_pods(api, name), time.monotonic() + seconds
     if not is_fenced(api.request("GET", f"{NODES}/{name}")):  # this process may have stood still
         raise PodsLeftError(f"{name} is back already, and keeps its pods")
     deleted, refused = [], []
@@ -86,6 +88,9 @@ def delete_pods(api: Api, name: str) -> list[str]:
         # By its UID: a StatefulSet gives the same name to the new pod on another node.
         options = {"gracePeriodSeconds": 0, "preconditions": {"uid": about["uid"]}}
         path = f"/api/v1/namespaces/{about['namespace']}/pods/{about['name']}"
+        if time.monotonic() > end:
+            refused.append(f"it takes more than {seconds} s")
+            continue
         try:
             api.request("DELETE", path, options)
             deleted.append(f"{about['namespace']}/{about['name']}")

@@ -128,20 +128,44 @@ def test_a_plug_that_somebody_has_switched_off_stays_off(kind):
     assert "was off already, and stays off" in cluster.judge.messages[0][2]
 
 
+def test_a_plug_that_was_off_stays_off_if_another_machine_vanishes():
+    def at_the_second_record():
+        cluster.triggers["record"].append(lambda: faults.cable(cluster, "w2", 12))
+
+    with simulated() as cluster:
+        cluster.triggers["record"].append(at_the_second_record)
+        faults.button(cluster, "w1", FOREVER)
+        assert (fenced(cluster.run(200)), cluster.plugs["w1"].on) == ([], False)
+    assert "no answer from w2" in cluster.judge.messages[0][2]
+
+
+def test_a_machine_that_its_owner_has_just_switched_on_again_keeps_its_power():
+    def at_the_second_record():
+        cluster.triggers["record"].append(lambda: cluster.plugs["w1"].turn(True))
+
+    with simulated() as cluster:
+        cluster.triggers["record"].append(at_the_second_record)
+        faults.button(cluster, "w1", FOREVER)
+        assert (cluster.run(200).judge.cuts, cluster.machines["w1"].state) == ([], "running")
+
+
 def test_a_plug_that_reports_a_stale_off_is_switched_off_all_the_same():
     with simulated() as cluster:
         cluster.plugs["w1"].reported = bool
-        cluster.plugs["w1"].said_off = FOREVER
+        cluster.plugs["w1"].said = dict.fromkeys(cluster.planes, False)
         faults.cable(cluster, "w1", FOREVER)
         assert (fenced(cluster.run(100)), cluster.machines["w1"].state) == (["w1"], "off")
 
 
-def test_pods_that_a_webhook_keeps_do_not_keep_the_machine_off():
-    with simulated(kind="fence_ipmilan") as cluster:
-        cluster.nodes["w1"].has_webhook = True
+@pytest.mark.parametrize("power_on", [True, False])
+def test_pods_that_wait_for_a_webhook_do_not_undo_the_fencing(power_on):
+    with simulated(kind="fence_ipmilan", power_on=power_on) as cluster:
+        faults.webhook(cluster, "w1")
         faults.hang(cluster, "w1", FOREVER)
-        assert (fenced(cluster.run(70)), cluster.plugs["w1"].on) == (["w1"], True)
-    assert "1 pods are left: failed calling webhook" in cluster.judge.messages[0][2]
+        assert (fenced(cluster.run(110)), cluster.plugs["w1"].on) == (["w1"], power_on)
+    assert titles(cluster) == ["w1 is fenced", "w1: pods are left"]
+    assert "20 pods are left" in cluster.judge.messages[1][2]
+    assert "w1" in cluster.etcd.state().verified
 
 
 @pytest.mark.parametrize("change", [{"digest": "another plug"}, {"node": "another node"}])

@@ -8,7 +8,7 @@ from tests.simulation import faults, judge, seeds
 from tests.simulation.cluster import simulated
 from tests.simulation.faults import FOREVER
 from tests.simulation.network import PLUGS
-from tests.simulation.switches import KINDS
+from tests.simulation.switches import KINDS, Plug
 from tests.unit.drill.drill_sites import site
 
 TIMINGS = range(4)
@@ -92,6 +92,21 @@ def test_a_wrong_cut_is_undone_although_all_services_restart(event):
             faults.hang(cluster, "cp1", FOREVER)
             cluster.triggers[event].append(lambda: cluster.clock.after(0.1, restart))
             assert cluster.run(120).plugs["cp1"].on
+
+
+@pytest.mark.parametrize("answers", range(1, 8))
+def test_tasmota_comes_on_again_whenever_it_stops_answering(answers):
+    def tasmota(*request):
+        asked.extend([] if plug.on else [request])
+        plug.dead = len(asked) >= answers
+        return Plug.tasmota(plug, *request)
+
+    with simulated() as cluster:
+        plug, asked = cluster.plugs["w1"], []
+        plug.tasmota = tasmota
+        faults.swap_cords(cluster, "w1", "w2")
+        faults.cable(cluster, "w1", FOREVER)
+        assert (len(cluster.run(100).judge.cuts), plug.on) == (1, True)
 
 
 def swapped_workers(other="w2", **settings):

@@ -45,6 +45,14 @@ def test_a_plug_stays_off_when_its_timer_is_ended(pair):
     assert (plug.has_timer(), plug.changes) == (False, [False])
 
 
+def test_a_shelly_that_keeps_its_timer_is_noticed():
+    with Plug("shelly2") as plug:
+        switch, plug.keeps_timer = Switch("shelly", "127.0.0.1", plug.port), True
+        switch.set(False, 60)
+        with pytest.raises(Failure, match="keeps its timer"):
+            switch.keep_off()
+
+
 def test_no_doubtful_answer_counts_as_off(pair, monkeypatch):
     plug, switch = pair
     monkeypatch.setattr("time.sleep", bool)
