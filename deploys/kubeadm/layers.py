@@ -18,6 +18,7 @@ from operations import guard, manifests
 from operations import kubeadm as kubeadm_operation
 from operations.etcd import PKI, etcdctl
 from operations.kubeadm import CONFIG, RECORDED
+from operations.node_errors import node_errors_function
 from operations.run import Run
 
 # A placeholder for the run's token, in files that stay on the machine. No such token is created.
@@ -130,7 +131,7 @@ def _configuration_script(run: Run, machine: Machine, files: list[str]) -> str:
     restart = _outdated_apiserver(files, "%Z") + shell.script(
         "deploys/kubeadm/programs/restart_apiserver.sh", before=manifests.BEFORE
     )
-    apply = shell.script(
+    apply = node_errors_function() + shell.script(
         "deploys/kubeadm/programs/apply_configuration.sh",
         config=CONFIG,
         recorded=RECORDED,

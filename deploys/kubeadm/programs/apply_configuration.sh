@@ -2,7 +2,7 @@
 # Applies a changed configuration of kubeadm to a member; only changed static pods restart. The
 # requests to the API come first, because a changed etcd stops this machine's API server for a moment.
 # If that server is down, they come last, because the new manifests may repair it.
-# The functions that are not defined here are in replace_etcd.sh.
+# The functions that are not defined here are in replace_etcd.sh and operations/node_errors.sh.
 : "${config?}" "${recorded?}" "${addons?}" "${remember?}" "${keep?}" "${restart?}"
 : "${own_kubectl?}" "${seconds?}" "${move_leader?}" "${unfinished?}"
 
@@ -52,7 +52,7 @@ if [ -e "$unfinished" ]; then
 	within "$seconds" api_works || {
 		# shellcheck disable=SC2012 # kubelet's names have no spaces
 		ls -t /var/log/pods/kube-system_kube-apiserver-*/kube-apiserver/*.log 2>/dev/null |
-			head -n 1 | xargs -r tail -n 5
+			head -n 1 | xargs -r tail -n 400 | node_errors | tail -n 5
 		echo "this machine's API server is not ready with the new settings either. Find the cause in" \
 			"its log above, or with: journalctl -u kubelet. Then run the same command again"
 		exit 1

@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 
 from homelab import shell
+from operations.node_errors import node_errors_function
+from tests.unit.logs.test_logs_captures import PASSWORD, capture
 from tests.unit.operations.sandbox import Machine
 
 # An addon whose configuration has changed gets a new generation when kubeadm applies it.
@@ -62,9 +64,12 @@ def test_an_api_server_that_is_down_gets_its_manifest_before_any_request(machine
 def test_an_api_server_that_stays_down_fails_the_step_with_its_log(machine):
     machine.write("/down", "")
     machine.write("/stays-down", "")
-    machine.write("/var/log/pods/kube-system_kube-apiserver-a/kube-apiserver/0.log", "no file\n")
-    with pytest.raises(AssertionError, match=r"(?s)no file.*API server is not ready"):
+    log = capture("kube-controller-manager")  # which quotes the API server's refusals
+    log += 'E0104 11:36:00.000000       1 run.go:72] "command failed" err="no file"\n'
+    machine.write("/var/log/pods/kube-system_kube-apiserver-a/kube-apiserver/0.log", log)
+    with pytest.raises(AssertionError, match=r"(?s)no file.*API server is not ready") as failed:
         apply(machine, "none")
+    assert PASSWORD not in str(failed.value)
     assert UPLOAD not in machine.read("/calls")
     assert machine.path("/unfinished").exists()
 
@@ -83,7 +88,7 @@ def apply(machine, changed):
     machine.program("kubectl", KUBECTL)
     machine.write("/changed", changed)
     machine.write("/generation", "1\n")
-    script = shell.script(
+    script = node_errors_function() + shell.script(
         "deploys/kubeadm/programs/apply_configuration.sh",
         config="/config",
         recorded="/recorded",
