@@ -60,12 +60,18 @@ class Listener:
 
 
 def is_taken(interface: str, address: str) -> bool:
-    """Return whether another machine answers an ARP probe, which changes no cache: RFC 5227."""
+    """Return whether this machine has the address, and another one answers an ARP probe for it.
+
+    A probe changes no cache: RFC 5227. Each NIC of this machine may answer it too.
+    """
     wanted, end = socket.inet_aton(address), time.monotonic() + 1
     with (
         contextlib.suppress(OSError),
         socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM) as link,
     ):
+        if not is_local(address):
+            return False
+        macs = {mac_of(name) for _, name in socket.if_nameindex()}
         link.bind((interface, ARP))
         own = link.getsockname()[4]
         request = bytes.fromhex("0001 0800 06 04 0001") + own + bytes(4 + 6) + wanted
@@ -73,9 +79,22 @@ def is_taken(interface: str, address: str) -> bool:
         while (left := end - time.monotonic()) > 0:
             link.settimeout(left)
             reply = link.recv(100)
-            if reply[6:8] == b"\0\2" and reply[8:14] != own and reply[14:18] == wanted:
+            if reply[6:8] == b"\0\2" and reply[8:14] not in macs and reply[14:18] == wanted:
                 return True
     return False
+
+
+def is_local(address: str) -> bool:
+    """Return whether this machine has the address. connect() only chooses a source for it."""
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as link:
+        link.connect((address, 9))
+        return bool(link.getsockname()[0] == address)
+
+
+def mac_of(interface: str) -> bytes:
+    with socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM) as link:
+        link.bind((interface, 0))
+        return bytes(link.getsockname()[4])
 
 
 def let_units_start() -> None:

@@ -113,6 +113,26 @@ def test_a_removed_machine_switches_off_only_if_another_has_its_address(pair):
     wait_until(lambda: "poweroff" in returned.read("/calls"), "it switches off")
 
 
+@pytest.mark.parametrize(
+    "change",
+    [
+        # Linux answers for each of its addresses on each of its NICs.
+        f"""ip link add eth1 type veth peer eth1 netns plane; ip link set eth1 up
+        {PLANE} sh -ec 'ip link add lan type bridge; ip link set lan up
+        for port in eth0 eth1; do ip link set $port master lan up; done
+        until [ "$(bridge link | grep -c forwarding)" = 2 ]; do sleep 0.1; done'""",
+        f"""ip address delete 10.77.0.13/24 dev eth0; ip address add 10.77.0.99/24 dev eth0
+        {PLANE} ip address add 10.77.0.13/24 dev eth0""",
+    ],
+    ids=["a second NIC", "another address by DHCP"],
+)
+def test_a_removed_machine_without_a_conflict_stays_on(pair, change):
+    _, returned = pair
+    assert returned.sandbox.run("sh", "-ec", change).code == 0
+    probe = f"import runpy; print(runpy.run_path('{PROGRAM}')['is_taken']('eth0', '10.77.0.13'))"
+    assert returned.does(shlex.join(["python3", "-c", probe])) == "False\n"
+
+
 def test_the_wipe_refuses_a_member_and_wipes_a_removed_machine(machine):
     install(machine)
     machine.write(CLAIM)
