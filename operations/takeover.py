@@ -62,8 +62,9 @@ def _wait(state: Any, host: Any, vip: str, others: Sequence[str]) -> bool:
     while obstacles := find_obstacles(host, vip, hosts):
         if time.monotonic() >= end:
             logger.error(
-                f"{host.name} keeps the VIP {vip} and was not interrupted, because no other "
-                f"machine can take it: {'; '.join(obstacles)}.\n"
+                f"{host.name} keeps the VIP {vip}, because no other machine can take it: "
+                f"{'; '.join(obstacles)}.\n"
+                "    on one of them: sudo systemctl start haproxy keepalived; then run this again\n"
                 "    look on each: sudo journalctl -u keepalived -u haproxy -n 20"
             )
             return False

@@ -153,7 +153,9 @@ def is_balancer(run: Run, machine: Machine) -> bool:
 def takeover_from(run: Run, machine: Machine) -> Takeover:
     """Return the running balancers that could take the VIP from this machine."""
     others = (m for m in derived.balancers(run.site) if m != machine and m.name in run.surveys)
-    return Takeover(run.site.api.vip, tuple(m.name for m in others if is_balancer(run, m)))
+    # A member that has just got the role has no keepalived before a later phase.
+    ready = (m for m in others if is_balancer(run, m) and run.surveys[m.name].balances)
+    return Takeover(run.site.api.vip, tuple(m.name for m in ready))
 
 
 def _has_peers(run: Run, machine: Machine) -> bool:

@@ -82,7 +82,7 @@ def test_a_removed_machine_that_is_still_declared_may_start_again(tmp_path):
 def test_the_holder_keeps_the_vip_if_no_other_can_take_it(
     tmp_path, monkeypatch, command, said, code
 ):
-    found, vip = cluster(), plans.site("lab").api.vip
+    found, vip = cluster((r"\Z", "\n@balances")), plans.site("lab").api.vip
     found["cp1"].insert(0, (f"address show to {vip}/32", f"2: eth0 inet {vip}/32 scope link"))
     found["cp2"].insert(0, (QUESTION.splitlines()[-2], "HAProxy does not run"))
     found["cp3"].insert(0, (QUESTION.splitlines()[-2], said))
