@@ -16,6 +16,7 @@ def replay(seed):
     except HarmError as harm:
         print(*harm.__notes__, harm, sep="\n")
         return 1
+    print("all properties hold")
     return 0
 
 
@@ -25,7 +26,13 @@ def search(first, minutes):
         try:
             judge = seeds.run(seed).judge
             wrong = sum(cut.victim != cut.plug.name for cut in judge.cuts)
-            seen.update({"cuts": len(judge.cuts), "wrong cuts": wrong, "taints": len(judge.taints)})
+            seen.update(
+                {
+                    "cuts": len(judge.cuts),
+                    "of them by swapped cords": wrong,
+                    "taints": len(judge.taints),
+                }
+            )
         except HarmError as harm:
             harms += 1
             print(f"seed {seed}: {harm}", flush=True)

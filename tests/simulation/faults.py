@@ -145,7 +145,7 @@ def foreign_plug(cluster, name, seconds):
     if address and not plug.kind.startswith("fence_"):
         _begin(cluster, f"another plug has the address of the plug of {name}", (), seconds)
         nas = SimpleNamespace(name="the NAS", power=lambda *_: None)
-        cluster.at_address[address] = Plug(cluster, "the NAS", plug.kind, nas)
+        cluster.at_address[address] = Plug(cluster, name, plug.kind, nas)
         cluster.clock.after(seconds, lambda: cluster.at_address.update({address: plug}))
 
 

@@ -98,7 +98,7 @@ class Judge:
         name, now = plug.name, self.clock.now
         if name in self.spared:
             self._harm(self.spared[name], name)
-        if why := self._doubt(name):
+        if why := self._doubt(plug):
             self._harm(HASTY, f"{name}: {why}")
         said_off = not plug.kind.startswith("fence_") and not plug.said.get(by, True)
         self.cuts.append(cut := Cut(now, plug, plug.feeds.name, said_off))
@@ -154,13 +154,14 @@ class Judge:
         left = {*self.cluster.planes} - {cut.plug.name, cut.victim}
         return max(until(PLUGS), until(cut.plug), min(map(until, left)))
 
-    def _doubt(self, name):
-        """Return what speaks against a cut that this node's switch gets at this moment."""
+    def _doubt(self, plug):
+        """Return what speaks against a cut that this switch gets at this moment."""
+        name = plug.name
         case, planes = self.cluster.etcd.state().case, self.cluster.planes
-        if name not in self.cluster.plugs:
-            return "it is no switch of the cluster"
         if case is None or case.machine != name:
             return ""  # its control plane has hung since; the other properties still hold
+        if plug is not self.cluster.plugs[name] and self.clock.now - plug.arrived > 15:
+            return "another plug has had its address since before the case"
         silent = float(case.renewed)
         following = next((at for at in self._renewals.get(name, ()) if at > silent), self.clock.now)
         if following - silent < 19:

@@ -105,7 +105,7 @@ class Node:
         if self._boot != self.machine.booted:  # the Node's status has the boot ID
             self._boot, self.version = self.machine.booted, self.version + 1
         self.renewed = cluster.clock.now
-        if self.taints and self.has_webhook:  # it is back, so Kubernetes deletes the pods
+        if self.taints:  # it is back, so Kubernetes deletes the pods
             self.pod = 0
         if not (self.taints or self.pod):
             self.pod = self.renewed

@@ -18,15 +18,12 @@ class Plug:
 
     def __init__(self, cluster, name, kind, feeds):
         self.cluster, self.name, self.kind, self.feeds = cluster, name, kind, feeds
+        self.mac, self.arrived = f"mac of {feeds.name}", cluster.clock.now
         self.on, self.dead, self.changed = True, 0, -1e9
         self.lag_s = 0  # for so long, it reports the state before its last change
         self.says_on = 0
         self.said, self.said_on = {}, -1e9  # its last report by control plane; when one was "on"
         self._timers, self._backlog = 0, []
-
-    @property
-    def mac(self):
-        return f"mac of {self.name}"
 
     def turn(self, on, by=None):
         """``by``: the control plane that has asked for it."""

@@ -21,7 +21,7 @@ SETTLE_S = 3  # an idle machine runs on its power supply's capacitors for a mome
 START_S = 10  # from the last look before the cut
 CONFIRM_S = UNDO_S - 5  # from then until the taint, after which the others switch on
 DELETE_S = 60  # by then Kubernetes deletes the pods too
-BACK_S = 45  # until a smart plug comes on by itself
+BACK_S = 50  # until a smart plug comes on by itself; each read shortens Tasmota's by a tenth
 Result = TypeVar("Result")
 
 
@@ -57,7 +57,7 @@ class Cut:
         if not self._advance(step):
             return
         try:
-            then = self._cut(switch, was_off)
+            then = self._cut(switch, device, was_off)
         except (Failure, OSError) as failure:
             if was_off:
                 self._report(Failure(f"Its plug was found off, and is left as it is; {failure}"))
@@ -79,7 +79,7 @@ class Cut:
         except Failure as left:  # for example, a webhook has run on that machine
             self.messages.send(f"{name}: pods are left", str(left), self.case.renewed)
 
-    def _cut(self, switch: Switch, was_off: bool) -> str:
+    def _cut(self, switch: Switch, device: str, was_off: bool) -> str:
         """Switch off, look again, and set the taint. Returns the text for the owner."""
         name = self.case.machine
         if was_off and switch.is_on():
@@ -90,6 +90,7 @@ class Cut:
             switch.set(False, 0 if was_off else BACK_S)  # also if it says off, which may be stale
         finally:
             self._require_time(CONFIRM_S)
+        switch.require_device(device)  # DHCP may have moved the address since the first time
         self._look(SETTLE_S)
         self._patiently(lambda: taint.set_taint(self.api, name, True, self._require_lease))
         if was_off:

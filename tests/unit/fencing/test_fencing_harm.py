@@ -154,6 +154,16 @@ def test_another_plug_at_the_same_address_is_not_switched():
     assert (cluster.judge.cuts, "is another device" in messages(cluster)) == ([], True)
 
 
+def test_a_plug_that_gets_the_address_at_the_last_moment_causes_no_taint():
+    def at_the_second_record():
+        cluster.triggers["record"].append(lambda: faults.foreign_plug(cluster, "w1", FOREVER))
+
+    with simulated(power_on=False) as cluster:
+        cluster.triggers["record"].append(at_the_second_record)
+        faults.cable(cluster, "w1", FOREVER)
+        assert [cut.victim for cut in cluster.run(100).judge.cuts] == ["the NAS"]
+
+
 def killed_deploy():
     with simulated() as cluster:
         faults.deploy(cluster, "w1", 10, FOREVER)
