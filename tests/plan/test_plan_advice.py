@@ -11,7 +11,10 @@ from tests.plan import plans
 from tests.plan.test_plan_old_inventory import run
 from tests.unit.membership.worlds import BACKUP, World, changed, without
 
-LAB = plans.unchecked_lab().replace(backup=BACKUP)
+
+@pytest.fixture
+def lab():
+    return plans.site("lab").replace(backup=BACKUP)
 
 
 def only_address(world, box, address):
@@ -26,28 +29,28 @@ def printed_flags(error):
     return re.findall(r"--data (\S+)", error)
 
 
-def test_after_a_new_router_the_deploy_names_the_old_addresses_and_the_restore(tmp_path):
-    world, new = World(LAB, silent=True), LAB
+def test_after_a_new_router_the_deploy_names_the_old_addresses_and_the_restore(tmp_path, lab):
+    world, new = World(lab, silent=True), lab
     world.answering = lambda: ""
-    for number, box in enumerate(LAB.machines, 31):
+    for number, box in enumerate(lab.machines, 31):
         only_address(world, box, f"10.77.0.{number}")
         new = changed(new, box.name, address=f"10.77.0.{number}")
     ran = run(tmp_path, world, new, "cluster")
     assert "reset.py" not in ran.err
-    for box, error in zip(LAB.machines, ran.errors, strict=False):
+    for box, error in zip(lab.machines, ran.errors, strict=False):
         assert f"Give the machine its address {box.address} again" in error
         assert error.endswith("docs/recover/restore.md#change-the-vip-or-the-subnet")
-    assert ran.err.count(": another address: ") == len(LAB.machines)
+    assert ran.err.count(": another address: ") == len(lab.machines)
     restore = run(tmp_path, world, new, "restore", "cluster=lab", "snapshot=latest")
     assert restore.code == 0, restore.err
 
 
 @pytest.mark.parametrize("name", ["cp3", "w2"])
-def test_the_printed_reset_wipes_only_the_clone(tmp_path, name):
-    world, clone = World(LAB), derived.machine(LAB, name).replace()
+def test_the_printed_reset_wipes_only_the_clone(tmp_path, lab, name):
+    world, clone = World(lab), derived.machine(lab, name).replace()
     only_address(world, clone, "10.77.0.29")
     entry = clone.replace(name="w9", address="10.77.0.29", roles=("worker",))
-    new = LAB.replace(machines=(*LAB.machines, entry))
+    new = lab.replace(machines=(*lab.machines, entry))
     error = run(tmp_path, world, new, "cluster").errors[0]
     assert printed_flags(error) == ["machine=w9", "without_backup=w9"]
     assert run(tmp_path, world, new, "reset", *printed_flags(error)).changes == [
@@ -57,16 +60,16 @@ def test_the_printed_reset_wipes_only_the_clone(tmp_path, name):
     ]
 
 
-def test_a_removed_control_plane_that_has_registered_again_is_reset_as_a_worker(tmp_path):
+def test_a_removed_control_plane_that_has_registered_again_is_reset_as_a_worker(tmp_path, lab):
     """w2 has taken its place in etcd."""
-    now = changed(without(LAB, "cp3"), "w2", roles=("control_plane",))
-    cp3 = derived.machine(LAB, "cp3")
-    declared = LAB.replace(machines=(*now.machines, cp3.replace(roles=("worker",))))
+    now = changed(without(lab, "cp3"), "w2", roles=("control_plane",))
+    cp3 = derived.machine(lab, "cp3")
+    declared = lab.replace(machines=(*now.machines, cp3.replace(roles=("worker",))))
     world = World(now)
     said = World(declared).says() | {Etcd().command(): world.says()[Etcd().command()]}
     world.says = lambda: said
     world.at = lambda address: cp3 if address == cp3.address else World.at(world, address)
-    world.survey = lambda box: World(LAB if box is cp3 else now).survey(box)
+    world.survey = lambda box: World(lab if box is cp3 else now).survey(box)
     error = run(tmp_path, world, declared, "cluster").errors[0]
     assert error.startswith("cp3: not wiped: ")
     for flags in (printed_flags(error), ["machine=cp3"]):

@@ -138,7 +138,7 @@ def test_the_admin_kubeconfig_is_not_used_before_it_has_rights(plan: Ran, run: R
     gates = [c for c in run.executed["cp1"] if "not passed within" in c]
     (gate,) = [c for c in gates if "first control plane" in c]
     assert "/readyz" in gate
-    assert "get node" not in gate
+    assert "get node" not in gate.replace("get node when", "")  # kubelet's, in the post-mortem
 
 
 def test_a_learner_is_added_only_after_all_members_are_healthy(run: Ran) -> None:

@@ -11,6 +11,7 @@ import pytest
 from deploys.backup import timers
 from deploys.provisioning.programs.contents import Found
 from deploys.provisioning.programs.disks import Disk
+from deploys.removal.reading import READ
 from deploys.storage.documents import udev_rules
 from deploys.storage.phases import HAS_PYTHON
 from facts.host.apt import AptState
@@ -86,6 +87,7 @@ def run(folder, world, site, deploy, *data):
             disks = [Disk("/dev/sdb", 10**12, serial=serial) for serial in box.data_disks]
             own = {
                 answers.SURVEY: "\n".join(world.survey(box)),
+                READ: "\n".join(answers.removal_secret(one.name) for one in world.site.machines),
                 **world.says(),
                 "ask alarms": world.says()[Etcd().command()],
                 "/dev/tcp/$0/$1": world.answering(),
@@ -184,6 +186,7 @@ def test_a_dead_machine_that_is_no_longer_declared_is_removed_by_its_name(tmp_pa
     assert run(tmp_path, world, new, "reset", "machine=cp3").changes == [
         ("Leave: etcd member cp3", ["cp1"]),
         ("Leave: node cp3", ["cp1"]),
+        ("Leave: cp3 stops itself if it returns", ["cp1", "cp2"]),
     ]
     assert is_refused(run(tmp_path, World(lab), without(lab, "w2"), "reset", "machine=w2"))
 
