@@ -22,7 +22,7 @@ COMMANDS = "/usr/local/lib/homelab"
 PROGRAM, NOTIFY = f"{COMMANDS}/fencing", f"{COMMANDS}/fencing-notify"
 PACKAGE = f"{COMMANDS}/homelab_fencing"
 PASSWORDS = "/etc/kubernetes/homelab/fencing-passwords.json"  # a reset deletes its folder
-DUTY = "/run/homelab-fencing.json"
+DUTY = "/var/lib/homelab/fencing-duty.json"  # only while a case is open
 MODULES = (
     *("__init__", "api", "command", "cut", "decide", "etcd", "history", "messages", "power_on"),
     *("reach", "settings", "state", "switch", "taint", "votes", "watch"),

@@ -99,8 +99,6 @@ class Cluster:
             return
         if machine.state in ("off", "booting"):
             self.stop_service(name)
-            for file in (self.folder / name).iterdir():  # its /run
-                file.unlink()
         elif machine.state == "running" and before == "hung" and name in self.services:
             self.clock.after(0, self.services[name].thaw)
         elif machine.state == "running":

@@ -1,12 +1,13 @@
 """Switch a machine on again: after fencing, and after a cut that nobody has confirmed.
 
 A wrong cut may end etcd's quorum, or the control plane that has made it. So each control plane that
-has seen the case keeps the duty in a file in /run, and does it without etcd if necessary.
+has seen the case keeps the duty in a file, and does it without etcd if necessary.
 """
 
 from __future__ import annotations
 
 import json
+import os
 import time
 from contextlib import suppress
 from dataclasses import asdict, dataclass, replace
@@ -26,11 +27,9 @@ GIVE_UP_S = 600
 
 @dataclass(frozen=True)
 class Duty:
-    """The times are those of the monotonic clock, which goes on when the service restarts."""
-
     case: Case
     device: str
-    due: float
+    due: float  # on the monotonic clock, which begins again at a boot
     why: str = ""  # if this control plane has made the cut, and then has found a reason to doubt it
     is_done: bool = False
 
@@ -42,7 +41,9 @@ class PowerOn:
         self._tried = float("-inf")
         with suppress(OSError, ValueError, LookupError, TypeError):
             found = json.loads(Path(settings.duty).read_text())
-            self._duty = Duty(**found | {"case": Case(**found["case"])})
+            now = time.monotonic()
+            due = min(max(found["due"], now), now + UNDO_S)
+            self._duty = Duty(**found | {"case": Case(**found["case"]), "due": due})
 
     def follow(self, shared: State) -> None:
         """Take up or drop the duty, by a state that is in etcd or is about to be written."""
@@ -55,7 +56,10 @@ class PowerOn:
         elif duty is None or duty.case != case or case.step == AGREED:
             is_mine = case.holder == self._settings.machine
             wait = UNDO_S if case.step in (AGREED, SWITCHING) else DRAIN_S + PACE_S * (not is_mine)
-            self._keep(Duty(case, shared.device(case.machine), time.monotonic() + wait))
+            due = time.monotonic() + wait
+            if duty and case.step == SWITCHING and duty.case.renewed == case.renewed:
+                due = min(due, duty.due)  # the cut may have kept this one from seeing it sooner
+            self._keep(Duty(case, shared.device(case.machine), due))
 
     def undo(self, case: Case, device: str, why: str) -> None:
         """Tell the owner at once that this control plane's cut is in doubt, and undo it soon."""
@@ -106,15 +110,28 @@ class PowerOn:
         self._messages.send(f"{name}: check its power switch", text, duty.case.renewed)
 
     def _keep(self, duty: Duty | None) -> None:
-        if duty == self._duty:
-            return
-        self._duty, file = duty, Path(self._settings.duty)
+        before, self._duty = self._duty, duty
         try:
-            part = file.with_suffix(".part")
-            part.write_text(json.dumps(duty and asdict(duty)))
-            part.replace(file)
-        except OSError as error:  # a full /run must not keep a machine off
+            if before and not duty:
+                Path(self._settings.duty).unlink(missing_ok=True)
+            elif duty and (not before or replace(before, due=duty.due) != duty):
+                _write(Path(self._settings.duty), json.dumps(asdict(duty)))
+        except OSError as error:  # a full disk must not keep a machine off
             say(str(error))
+
+
+def _write(file: Path, text: str) -> None:
+    """Replace the file so that it outlasts a power cut, which this machine may be about to get."""
+    with (part := file.with_suffix(".part")).open("w") as stream:
+        stream.write(text)
+        stream.flush()
+        os.fsync(stream.fileno())
+    part.replace(file)
+    folder = os.open(file.parent, os.O_RDONLY)
+    try:
+        os.fsync(folder)
+    finally:
+        os.close(folder)
 
 
 def _ended(shared: State, duty: Duty) -> State | None:

@@ -1,5 +1,7 @@
 """Fencing does no harm, in the simulation. Leaving `simulated` checks all its properties."""
 
+from functools import partial
+
 import pytest
 
 from deploys.fencing.programs import state, watch
@@ -78,6 +80,20 @@ def test_a_wrong_cut_that_ends_the_quorum_is_undone(kind, victim):
             assert (cluster.machines[victim].state, cluster.judge.taints) == ("running", [])
         assert "drill plug --switch --machine cp1" in messages(cluster)
         assert "cp1" not in cluster.etcd.state().verified
+
+
+@pytest.mark.parametrize("seed", [2547, 2863, 3052, 3110, 3155])
+def test_a_seed_that_has_found_a_fault_passes(seed):
+    assert seeds.run(seed).judge.harms == []
+
+
+def test_a_wrong_cut_is_undone_although_the_last_control_plane_reboots():
+    for seed in TIMINGS:
+        with simulated(seed, kind="fence_ipmilan") as cluster:
+            faults.swap_cords(cluster, "cp1", "cp2")
+            faults.hang(cluster, "cp1", FOREVER)
+            cluster.triggers["cut"].append(partial(faults.crash, cluster, "cp3"))
+            assert (len(cluster.run(250).judge.cuts), cluster.plugs["cp1"].on) == (1, True)
 
 
 @pytest.mark.parametrize("event", ["record", "cut"])
