@@ -97,8 +97,9 @@ class Cut:
             return f"The plug of {name} was off already, and stays off."
         if name in self.settings.power_on:
             return f"{name} was silent, so it was switched off, and is switched on again."
-        self._require_time(CONFIRM_S)
         try:
+            switch.require_device(device)
+            self._require_time(CONFIRM_S)
             switch.keep_off()
         except Failure as failure:
             return f"{name} was silent, so it was switched off. It may come on again: {failure}."
