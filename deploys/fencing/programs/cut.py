@@ -20,7 +20,7 @@ PROBE_S = 1
 SETTLE_S = 3  # an idle machine runs on its power supply's capacitors for a moment
 START_S = 10  # from the last look before the cut
 CONFIRM_S = UNDO_S - 5  # from then until the taint, after which the others switch on
-DELETE_S = 60  # by then Kubernetes deletes the pods too
+DELETE_S = 10  # switching on must not wait longer; Kubernetes deletes the pods that are left
 BACK_S = 50  # until a smart plug comes on by itself; each read shortens Tasmota's by a tenth
 Result = TypeVar("Result")
 

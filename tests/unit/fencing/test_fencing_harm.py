@@ -82,7 +82,7 @@ def test_a_wrong_cut_that_ends_the_quorum_is_undone(kind, victim):
         assert "cp1" not in cluster.etcd.state().verified
 
 
-@pytest.mark.parametrize("seed", [2547, 2863, 3052, 3110, 3155, 10099])
+@pytest.mark.parametrize("seed", [2547, 2863, 3052, 3110, 3155, 10099, 11751])
 def test_a_seed_that_has_found_a_fault_passes(seed):
     assert seeds.run(seed).judge.harms == []
 
