@@ -216,6 +216,7 @@ def test_no_taint_follows_if_the_control_plane_that_is_fencing_dies(rig, writer,
         until("off and on again", lambda: plug.changes[count:] == [False, True], 120)
         others = [name for name in rig.control_planes if name not in holders]
         until("a notification", lambda: plugs.told(f"{cut}: check its power switch", others), 60)
+        until("the idle client is connected again", writer.cluster.nodes, 30)
         assert writer.tainted() == []
     finally:
         for name in holders:
