@@ -13,12 +13,17 @@ from homelab_tools.cli import runs
 from homelab_tools.cli.common import Command, flag, inventory_option, json_option, load, value
 
 FAULTS = ("vip", "api", "reboot", "plug")
+EXAMPLE = """homelab drill
+homelab drill plug --machine x99-2
+homelab drill reboot --url https://example.home.internal"""
 
 
-@click.command("drill", cls=Command, example="homelab drill\nhomelab drill plug --machine x99-2")
+@click.command("drill", cls=Command, example=EXAMPLE)
 @click.argument("faults", nargs=-1, type=click.Choice(FAULTS), metavar="[FAULT]...")
 @value("--machine", "MACHINE", "For api, reboot, plug. Default: VIP's holder.")
 @flag("--switch", "For plug: use the machine's power switch, and verify it for fencing.")
+@value("--url", "URL", "Also measure this application. May be repeated.", multiple=True)
+@value("--ca", "FILE", "For --url: also trust this CA. Default: .homelab/CLUSTER/home.crt.", Path)
 @click.option(
     "--html",
     type=click.Path(dir_okay=False, readable=False, writable=True, path_type=Path),

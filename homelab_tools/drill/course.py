@@ -19,6 +19,9 @@ from homelab_tools.wording import few
 
 PULL_S = 300  # to walk to the rack
 OFF_S = 20  # how long the plug stays out
+# With --url: longer than the 47 s for which Kubernetes sends requests to a dead node's pods, and
+# shorter than a smart plug's own timer, BACK_S in deploys/fencing/programs/command.py.
+URL_OFF_S = 50
 SETTLE_S = 3.0  # for the balancers to use the machine again
 SCRIPT_S = 180
 POLL_S = 2.0
@@ -37,6 +40,11 @@ class Course:
     wait_s: int
     _off: list[str] = field(default_factory=list)  # the machines that have been silent
     INTERRUPTED = "Do not pull a plug. If one is out, plug it in again."
+
+    @property
+    def off_s(self) -> int:
+        """How long the machine stays without power."""
+        return URL_OFF_S if self.record.urls else OFF_S
 
     def run(self) -> None:
         """StopError if the fault is not the planned one."""
@@ -94,7 +102,7 @@ class Course:
             record.notes.append(note)
             self._tell(note)
         elif not record.fault.whole_machine:
-            record.marks["undone"] = time.monotonic()
+            record.away = record.marks["undone"] = time.monotonic()
 
     def _plug(self, boot: str) -> None:
         record, name, limit = self.record, self.machine.name, min(PULL_S, self.wait_s)
@@ -110,7 +118,9 @@ class Course:
         self._off = self.locks.silent(SILENT_S / 2)  # those that were lost together
         record.began = record.marks["fault"] = min(self.locks.holds[n].heard for n in self._off)
         if self._off == [name]:
-            for _ in self._waiting(f"{name} is off. Leave its plug out", OFF_S - SILENT_S, 0.2):
+            for _ in self._waiting(
+                f"{name} is off. Leave its plug out", self.off_s - SILENT_S, 0.2
+            ):
                 if self._off != [name]:
                     break
         else:
@@ -129,16 +139,18 @@ class Course:
     def _await_return(self, names: list[str], is_back: Callable[[str], bool]) -> None:
         """``names`` may grow meanwhile."""
         back: set[str] = set()
+        absent = time.monotonic()
         for _ in self._waiting(f"Waiting for {few(names)}", self.wait_s, POLL_S):
-            away = [name for name in names if name not in back]
+            away, asked = [name for name in names if name not in back], time.monotonic()
             for name, answers in zip(away, ssh.on_all(is_back, away), strict=True):
                 if answers:
                     self.locks.take_one(name)
                     if self.locks.has(name):
                         back.add(name)
             if back >= {*names}:
-                self.record.marks["back"] = time.monotonic()
+                self.record.away, self.record.marks["back"] = absent, time.monotonic()
                 return
+            absent = asked
         away = [name for name in names if name not in back]
         self.record.left = not_back(away, self.wait_s, still_on=self.locks.has(away[0]))
 

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import html
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from pathlib import Path
 from string import Template
 
 from homelab.escape import make_visible
 from homelab_tools.drill.record import AFTER_S, BEFORE_S
-from homelab_tools.drill.report import HEAD, Report, rows
+from homelab_tools.drill.report import HEAD, URL_HEAD, Report, rows, url_rows
 from homelab_tools.drill.verdict import CLIENTS, Outcome
+from homelab_tools.probe.figures import is_bad
 from homelab_tools.probe.timeline import Row, draw
 
 HERE = Path(__file__).parent
@@ -47,13 +49,12 @@ def render(report: Report) -> str:
 
 
 def _section(outcome: Outcome) -> str:
-    head = "".join(f'<th scope="col">{name}</th>' for name in HEAD)
-    body = "\n".join(
-        f'<tr class="{"missed" * one.missed}">{"".join(f"<td>{_text(c)}</td>" for c in row)}</tr>'
-        for one, row in zip(outcome.figures, rows(outcome), strict=True)
-    )
     word = WORDS[outcome.result]
-    parts = [f"<table><tr>{head}</tr>\n{body}</table>", *_timelines(outcome)]
+    parts = [_table(HEAD, rows(outcome), [one.missed for one in outcome.figures])]
+    if outcome.applications:
+        missed = [phase in one.missed for one in outcome.applications for phase in one.phases]
+        parts.append(_table(URL_HEAD, url_rows(outcome), missed))
+    parts += _timelines(outcome)
     return "\n".join(
         [
             f'<section class="{"ok" if outcome.passed else "faulty"}">',
@@ -63,6 +64,15 @@ def _section(outcome: Outcome) -> str:
             "</section>",
         ]
     )
+
+
+def _table(names: Sequence[str], cells: Sequence[Sequence[str]], missed: Sequence[bool]) -> str:
+    head = "".join(f'<th scope="col">{name}</th>' for name in names)
+    body = "\n".join(
+        f'<tr class="{"missed" * red}">{"".join(f"<td>{_text(c)}</td>" for c in row)}</tr>'
+        for red, row in zip(missed, cells, strict=True)
+    )
+    return f"<table><tr>{head}</tr>\n{body}</table>"
 
 
 def _timelines(outcome: Outcome) -> Iterator[str]:
@@ -80,6 +90,9 @@ def _timelines(outcome: Outcome) -> Iterator[str]:
             )
             for one in outcome.figures
         ]
+        for asked in outcome.applications:
+            within = (a for a in asked.attempts if a.end >= start and a.start <= until)
+            shown.append(Row(asked.url.name, [replace(a, ok=not is_bad(a)) for a in within]))
         marks: dict[str, float] = {}
         for name, at in record.marks.items():
             if at <= until and all(at - one > LABEL * (until - start) for one in marks.values()):

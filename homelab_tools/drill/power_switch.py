@@ -57,6 +57,10 @@ class SwitchCourse(Course):
         nodes = [node.name for node in derived.nodes(self.site)]
         for node in nodes if derived.has_ceph(self.site) else ():
             self._on(speaker, ceph.spare_script(node, 0))
+        if self.record.urls:
+            self.record.notes.append(
+                f"The pods of {name} moved away first. For a sudden loss, leave out --switch."
+            )
         self.terminal.say(f"Moving the pods of {name} away.")
         try:
             script = drain.drain_script(name, [node for node in nodes if node != name], limit)
@@ -119,7 +123,7 @@ class SwitchCourse(Course):
                 self.record.began = self.record.marks["fault"] = heard
                 if self._off == [name]:
                     failure = failure or self._still_answers(planes[0])
-                for _ in self._waiting(f"{name} is off", OFF_S - SILENT_S, 0.2):
+                for _ in self._waiting(f"{name} is off", self.off_s - SILENT_S, 0.2):
                     if self._off != [name]:
                         break
             return failure

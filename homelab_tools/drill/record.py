@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from homelab_tools.drill.faults import Fault
+from homelab_tools.drill.urls import Url
 from homelab_tools.probe.attempt import Attempt
 from homelab_tools.probe.writes import Verdict
 
@@ -25,6 +26,8 @@ class Record:
     verdicts: list[Verdict] = field(default_factory=list)  # empty: not compared
     left: str = ""  # what has not come back, and what to do
     notes: list[str] = field(default_factory=list)
+    urls: list[Url] = field(default_factory=list)
+    away: float = 0.0  # the fault is known to have lasted until then; 0: until the end
 
     @property
     def counted_until(self) -> float:

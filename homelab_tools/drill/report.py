@@ -7,12 +7,15 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from pathlib import Path
 
+from homelab_tools.drill.applications import AIM_S, seconds
 from homelab_tools.drill.verdict import RESULTS, Outcome
 from homelab_tools.exits import Exit
+from homelab_tools.probe.figures import BadRequests
 from homelab_tools.wording import table
 
 FORMAT = "homelab-drill/1"
 HEAD = ("client", "longest outage", "target", "before the fault", "failed")
+URL_HEAD = ("client", "URL", "in the", "bad requests", "first to last", "target")
 
 
 @dataclass
@@ -78,9 +81,27 @@ def rows(outcome: Outcome) -> list[tuple[str, ...]]:
     ]
 
 
+def url_rows(outcome: Outcome) -> list[tuple[str, ...]]:
+    """One row for each URL's failure, and one for its return."""
+    return [
+        (
+            one.url.name,
+            one.url.shown,
+            phase,
+            f"{bad.bad} of {bad.attempts}" if bad else "not measured",
+            seconds(bad) if bad else "",
+            f"{AIM_S:g} s" + ", missed" * (phase in one.missed),
+        )
+        for one in outcome.applications
+        for phase, bad in one.phases.items()
+    ]
+
+
 def as_text(outcome: Outcome) -> str:
     findings = (f"Look at this: {text}" for text in outcome.findings)
-    return "\n".join([table([HEAD, *rows(outcome)]), *outcome.notes, *findings, ""])
+    tables = [table([HEAD, *rows(outcome)])]
+    tables += ["", table([URL_HEAD, *url_rows(outcome)])] if outcome.applications else []
+    return "\n".join([*tables, *outcome.notes, *findings, ""])
 
 
 def as_json(report: Report) -> str:
@@ -120,6 +141,21 @@ def _fault(outcome: Outcome) -> dict[str, object]:
             }
             for one in outcome.figures
         },
+        "urls": [
+            {
+                "url": one.url.shown,
+                "address": one.url.address,
+                "target": AIM_S,
+                "before": one.before,
+                **{phase: _phase(bad) if bad else None for phase, bad in one.phases.items()},
+            }
+            for one in outcome.applications
+        ],
         "findings": outcome.findings,
         "notes": outcome.notes,
     }
+
+
+def _phase(bad: BadRequests) -> dict[str, object]:
+    seconds = round(bad.seconds, 3)
+    return {"attempts": bad.attempts, "bad": bad.bad, "seconds": seconds, "over": bad.over}

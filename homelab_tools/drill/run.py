@@ -8,7 +8,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from functools import cached_property
 from pathlib import Path
@@ -21,7 +21,7 @@ from homelab.hints import hint
 from homelab.private_folder import make_folder_of
 from homelab.site import Machine, Site, derived
 from homelab_tools import kubeconfig, membership, ssh
-from homelab_tools.drill import faults, health, page, power_switch, scripts
+from homelab_tools.drill import applications, faults, health, page, power_switch, scripts, urls
 from homelab_tools.drill.clients import Clients
 from homelab_tools.drill.course import Course
 from homelab_tools.drill.faults import Fault, StopError
@@ -33,6 +33,9 @@ from homelab_tools.probe.running import ProbeError, Running
 from homelab_tools.screens.terminal import Terminal
 from homelab_tools.status.judge import Status
 from operations.health_check import run_check
+
+# How long URLs are measured after the cluster is healthy; longer while their requests are bad.
+WATCH_S, WATCH_MOST_S = 10, 60
 
 
 @dataclass(frozen=True)
@@ -46,6 +49,8 @@ class Request:
     yes: bool
     dry: bool
     switch: bool = False
+    url: Sequence[str] = field(default=(), repr=False)
+    ca: Path | None = None
 
 
 class Drill:
@@ -54,6 +59,7 @@ class Drill:
         self.report = Report(site.name, datetime.now().astimezone())
         name = f"drill-{self.report.at:%Y%m%d-%H%M%S}.html"
         self.file = (request.html or derived.out_folder(site) / name).absolute()
+        self.urls: list[urls.Url] = []
 
     def run(self) -> Report:
         """Whatever ends it, the report and its page have the faults so far."""
@@ -63,6 +69,7 @@ class Drill:
                 power_switch.require_switch(self.site, self.request.faults, self.request.machine)
             chosen = faults.select(self.site, self.request.faults, self.request.machine)
             self._check_controller()
+            self._check_urls()
             try:
                 self._each(chosen)
             finally:
@@ -106,6 +113,12 @@ class Drill:
             why = f"The page can't be written into {self.file.parent}: {error.strerror}"
             raise StopError(f"{why}. Name another file by --html") from None
 
+    def _check_urls(self) -> None:
+        self.urls = urls.check(self.request.url, self.request.ca, derived.out_folder(self.site))
+        for url in self.urls:
+            self.report.notes.append(url.note)
+            self.terminal.say(url.note)
+
     def _each(self, chosen: Sequence[Fault]) -> None:
         status = None
         for fault in chosen:
@@ -125,7 +138,7 @@ class Drill:
                 if fault is faults.VIP and faults.holder(status) != machine.name:
                     raise StopError("The VIP has moved meanwhile. Run the same command again.")
             self._require_own_check(machine)
-            record = Record(fault, machine.name, faults.holder(status))
+            record = Record(fault, machine.name, faults.holder(status), urls=self.urls)
             self._measure(clients, machine, record)
             if "healthy" not in record.marks or any(one.faults for one in record.verdicts):
                 return
@@ -170,10 +183,17 @@ class Drill:
 
     def _ask(self, fault: Fault) -> None:
         if not (sys.stdin and sys.stdin.isatty()):
-            named = {"machine": self.request.machine, "html": self.request.html}
+            named = {
+                "machine": self.request.machine,
+                "html": self.request.html,
+                "ca": self.request.ca,
+            }
             given = [word for key, one in named.items() if one for word in (f"--{key}", str(one))]
             given += ["--switch"] if self.request.switch else []
+            given += [word for url in self.request.url for word in ("--url", url)]
             again = hint("drill", *self.request.faults, *given, "-y")
+            if any(map(urls.may_hold_secret, self.request.url)):
+                again = "run the same command with -y"
             raise StopError(f"There is no terminal to ask, so nothing was done. Next: {again}")
         if not self.terminal.confirm(f"Do this on the cluster {self.site.name}?"):
             raise StopError(f"Stopped before the fault {fault.name}.")
@@ -182,16 +202,19 @@ class Drill:
         run = f"drill-{secrets.token_hex(4)}"
         kind = power_switch.SwitchCourse if self.request.switch else Course
         course = kind(self.site, machine, record, self.locks, self.terminal, self.request.wait)
+        probes = clients.probes(run) | {url.name: url.probe for url in self.urls}
         with (
             TemporaryDirectory(prefix="homelab-probes-") as folder,
-            Running(clients.probes(run), Path(folder)) as running,
+            Running(probes, Path(folder), {url.variable: url.text for url in self.urls}) as running,
         ):
             time.sleep(BEFORE_S)
             try:
                 course.run()
+                if self.urls and "healthy" in record.marks:
+                    record.ended = self._watch(running)
             finally:
                 if record.began:
-                    record.ended = time.monotonic()
+                    record.ended = record.ended or time.monotonic()
                     time.sleep(AFTER_S)
                     running.check()
                     running.stop()
@@ -199,3 +222,15 @@ class Drill:
                     record.verdicts = clients.judge(run, record.seen)
                     self.report.outcomes.append(judge(self.site, record))
                     self.terminal.say(as_text(self.report.outcomes[-1]))
+
+    def _watch(self, running: Running) -> float:
+        """Go on measuring the URLs, and return the end: an application may be back later than its
+        machine. Requests of the last seconds may still be open, so they are not judged."""
+        self.terminal.say("Measuring the URLs after the return.", "dim")
+        limit = time.monotonic() + WATCH_MOST_S
+        time.sleep(WATCH_S)
+        while (end := time.monotonic() - AFTER_S) < limit:
+            if all(applications.is_quiet(running.attempts(url.name), end) for url in self.urls):
+                break
+            time.sleep(1)
+        return end

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from homelab.hints import hint
 from homelab.site import Site, derived
+from homelab_tools.drill import applications
+from homelab_tools.drill.applications import Application
 from homelab_tools.drill.faults import HOLD_S
 from homelab_tools.drill.record import BEFORE_S, Record
 from homelab_tools.probe import figures
@@ -59,6 +61,7 @@ class Outcome:
     figures: list[Figure]
     findings: list[str]
     notes: list[str]
+    applications: list[Application] = field(default_factory=list)
 
     @property
     def passed(self) -> bool:
@@ -67,7 +70,8 @@ class Outcome:
     @property
     def result(self) -> str:
         """One of ``RESULTS``. Each missed target is one of the findings."""
-        if len(self.findings) > sum(one.is_slow for one in self.figures):
+        slow = sum(one.is_slow for one in self.figures)
+        if len(self.findings) > slow + sum(len(one.missed) for one in self.applications):
             return "faulty"
         if "healthy" not in self.record.marks:
             return "unfinished"
@@ -94,7 +98,13 @@ def judge(site: Site, record: Record) -> Outcome:
         for one in found
         if one.missed
     ]
-    return Outcome(record, found, findings, [*record.notes, *_notes(record, found)])
+    notes = [*record.notes, *_notes(record, found)]
+    asked = [applications.judge(record, url) for url in record.urls]
+    for one in asked:
+        findings += applications.findings(one, record)
+        if one.before:
+            notes.append(f"{one.url.shown} had bad requests before the fault too: {one.before}.")
+    return Outcome(record, found, findings, notes, asked)
 
 
 def _usual(attempts: list[Attempt], since: float) -> float:

@@ -16,10 +16,10 @@ from pathlib import Path
 import click
 
 from homelab_tools.cli.common import Abbreviating, Decorator, ending, options
-from homelab_tools.probe import holders, writes
+from homelab_tools.probe import holders, keep_alive, writes
 from homelab_tools.probe.access import from_kubeconfig
 from homelab_tools.probe.api import Api
-from homelab_tools.probe.connections import connect, get, resolve
+from homelab_tools.probe.connections import connect, get, resolve, trusting, visit
 from homelab_tools.probe.pace import Try, keep_trying
 from homelab_tools.probe.scan import open_ports
 
@@ -87,13 +87,38 @@ def _reads(address: str, kubeconfig: Path, **pace: float) -> None:
 @click.option("--any-page", is_flag=True, help="Accept each status below 500.")
 @click.option("--address", help="Connect to it, in place of the URL's host.")
 @click.option("--ca", metavar="FILE", help="Trust the certificates of this file only.")
+@click.option("--keep", type=click.IntRange(1), metavar="N", help="Keep N connections per URL.")
 def _service(
-    urls: tuple[str, ...], any_page: bool, address: str | None, ca: str | None, **pace: float
+    urls: tuple[str, ...],
+    any_page: bool,
+    address: str | None,
+    ca: str | None,
+    keep: int | None,
+    **pace: float,
 ) -> None:
-    """GET each URL, each on a new connection."""
+    """GET each URL, each on a new connection unless --keep is given."""
     context = ssl.create_default_context(cafile=ca) if ca else None
+    if keep:
+        clients = [
+            keep_alive.Client(
+                url, pace["timeout"], address=address, context=context, any_page=any_page
+            )
+            for url in urls * keep
+        ]
+        keep_alive.keep_asking(clients, pace["every"], sys.stdout)
+        return
     tries = {url: get(url, address=address, context=context, any_page=any_page) for url in urls}
     _keep_trying(tries, **pace)
+
+
+@_probe("application", click.argument("variable"), _pace(0.1, 1.1))
+@click.option("--address", required=True, help="Connect to it, in place of the URL's host.")
+@click.option("--ca", type=Path, metavar="FILE", help="Also trust the certificates of this file.")
+def _application(variable: str, address: str, ca: Path | None, **pace: float) -> None:
+    """GET the URL in an environment variable, each on a new connection; record only the status."""
+    if variable not in os.environ:
+        raise click.UsageError(f"{variable} is not set: set it to the URL")
+    _keep_trying({variable: visit(os.environ[variable], address, trusting(ca))}, **pace)
 
 
 @_probe("dns", click.argument("server", metavar="ADDRESS"), click.argument("name"), _pace(0.1, 0.5))

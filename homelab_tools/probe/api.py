@@ -49,7 +49,7 @@ class Api:
     def request(self, method: str, path: str, body: object = None) -> Any:
         """Return the decoded response. Raises NeverSentError, RefusedError or UnknownError."""
         connection = self._connection
-        if connection is None or _is_closed(connection):
+        if connection is None or is_closed(connection):
             self.close()
             connection = self._connect()
         try:
@@ -94,7 +94,7 @@ class Api:
         return connection
 
 
-def _is_closed(connection: http.client.HTTPConnection) -> bool:
+def is_closed(connection: http.client.HTTPConnection) -> bool:
     """Between two requests a server sends nothing but the end, as HAProxy does after a reload.
 
     Kubernetes' clients notice that before they send: readLoop in Go's net/http/transport.go.

@@ -8,6 +8,9 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import IO
 
+SLOW_S = 1.0  # a request that takes longer is bad, even if it succeeds
+UNFINISHED = "no answer until the probe ended"
+
 
 @dataclass(frozen=True)
 class Attempt:

@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import secrets
 import socket
 import ssl
-from urllib.parse import urlsplit
+from pathlib import Path
 
 from homelab_tools.probe.pace import Try
+from homelab_tools.probe.target import Target, target_of
+
+LOGIN = (401, 403)  # a living application refuses a client that has not logged in
 
 
 def connect(address: str, port: int) -> Try:
@@ -34,31 +38,69 @@ def get(
 
     TLS sessions are never resumed, so each attempt has a full handshake, as for a new client.
     """
-    parts = urlsplit(url)
-    host = parts.hostname or ""
-    port = parts.port or (443 if parts.scheme == "https" else 80)
-    secure = parts.scheme == "https"
-    request = f"GET {parts.path or '/'} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n"
+    target = target_of(url)
+    if target.secure and not context:  # once, because loading the system's CAs delays all attempts
+        context = ssl.create_default_context()
 
     async def attempt() -> str:
-        reader, writer = await asyncio.open_connection(
-            address or host,
-            port,
-            ssl=(context or ssl.create_default_context()) if secure else None,
-            server_hostname=host if secure else None,
-        )
-        try:
-            writer.write(request.encode())
-            head = (await reader.readuntil(b"\r\n\r\n")).decode("latin-1")
-            _, status, *_ = head.split(" ", 2)
-            body = (await reader.read(200)).decode(errors="replace").strip()
-        finally:
-            writer.transport.abort()
-        if status != "200" and not (any_page and int(status) < 500):
-            raise ValueError(f"HTTP {status} {body[:80]}")
-        return body[:80]
+        return check_status(*await _exchange(target, address, context, 200), any_page)
 
     return attempt
+
+
+def visit(url: str, address: str, context: ssl.SSLContext) -> Try:
+    """An attempt that asks an application for ``url``, and follows no redirect. A status below 400
+    or of :data:`LOGIN` is a success. Only the status is kept, because a page may repeat the URL."""
+    target = target_of(url)
+
+    async def attempt() -> str:
+        status, _ = await _exchange(target, address, context, 0)
+        if status >= 400 and status not in LOGIN:
+            raise ValueError(f"HTTP {status}")
+        return str(status)
+
+    return attempt
+
+
+def trusting(ca: Path | None) -> ssl.SSLContext:
+    """A context that trusts the system's CAs, and those in the file ``ca``."""
+    context = ssl.create_default_context()
+    if ca:
+        context.load_verify_locations(ca)
+    return context
+
+
+async def _exchange(
+    target: Target, address: str | None, context: ssl.SSLContext | None, length: int
+) -> tuple[int, bytes]:
+    """Send GET on a new connection. Return the status, and up to ``length`` bytes of the body."""
+    reader, writer = await asyncio.open_connection(
+        address or target.host,
+        target.port,
+        ssl=context if target.secure else None,
+        server_hostname=target.host if target.secure else None,
+    )
+    try:
+        writer.write(
+            f"GET {target.resource} HTTP/1.1\r\nHost: {target.authority}\r\n"
+            "User-Agent: homelab-probe\r\nAccept: */*\r\nConnection: close\r\n\r\n".encode()
+        )
+        while found := re.match(rb"HTTP/1\.\d (\d{3})", await reader.readuntil(b"\r\n\r\n")):
+            if int(found[1]) >= 200:  # not an interim response, such as 103 Early Hints
+                return int(found[1]), await reader.read(length)
+        raise ValueError("the answer is not HTTP")
+    except asyncio.LimitOverrunError:
+        raise ValueError("the answer's headers are too long") from None
+    finally:
+        writer.transport.abort()
+
+
+def check_status(status: int, body: bytes, any_page: bool) -> str:
+    """Return the start of the body, or raise ValueError if the status is a failure."""
+    text = body[:200].decode(errors="replace").strip()[:80]
+    if status != 200 and not (any_page and status < 500):
+        raise ValueError(f"HTTP {status} {text}")
+    return text
 
 
 def resolve(server: str, name: str, port: int = 53) -> Try:

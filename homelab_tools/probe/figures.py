@@ -12,7 +12,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
-from homelab_tools.probe.attempt import Attempt
+from homelab_tools.probe.attempt import SLOW_S, Attempt
+
+QUIET_S = 3.0  # if every third request fails, 30 good ones in a row are no chance
 
 
 @dataclass(frozen=True)
@@ -62,6 +64,47 @@ def tally(attempts: Sequence[Attempt], since: float, until: float) -> Tally:
     """Count the attempts that started between ``since`` and ``until``."""
     within = [attempt for attempt in attempts if since <= attempt.start <= until]
     return Tally(len(within), sum(not attempt.ok for attempt in within))
+
+
+@dataclass(frozen=True)
+class BadRequests:
+    """The requests that failed or took over :data:`SLOW_S`, which an outage does not show while
+    other requests succeed.
+
+    ``seconds`` is only a lower bound unless ``over`` is True. It is 0 for a single bad request,
+    however long that hangs, so read ``slowest`` for a client that keeps its connection.
+    """
+
+    attempts: int
+    bad: int
+    seconds: float  # from the start of the first bad request to the start of the last
+    over: bool = True  # the last QUIET_S seconds had requests, and only good ones
+    slowest: float = 0.0  # the duration of the longest request
+
+
+def is_bad(attempt: Attempt) -> bool:
+    """Whether the request failed or took over :data:`SLOW_S`."""
+    return not attempt.ok or attempt.end - attempt.start > SLOW_S
+
+
+def bad_requests(attempts: Sequence[Attempt], since: float, until: float) -> BadRequests:
+    """Judge the attempts that started between ``since`` and ``until``, or were open at ``since``.
+
+    Raises ValueError if there are none, because 0 bad requests would look like a success. A probe
+    writes an attempt when that ends, so stop the probe before you read its attempts.
+    """
+    within = [a for a in attempts if a.start <= until and (a.start >= since or a.end > since)]
+    if not within:
+        raise ValueError(f"the probe made no attempt in {until - since:.1f} s")
+    starts = [a.start for a in within if is_bad(a)]
+    last = [a for a in within if a.end >= until - QUIET_S]
+    return BadRequests(
+        attempts=len(within),
+        bad=len(starts),
+        seconds=max(starts) - min(starts) if starts else 0.0,
+        over=bool(last) and not any(map(is_bad, last)),
+        slowest=max(a.end - a.start for a in within),
+    )
 
 
 def longest_pause(attempts: Sequence[Attempt], since: float, until: float) -> float:

@@ -8,7 +8,7 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import IO
 
-from homelab_tools.probe.attempt import Attempt, write
+from homelab_tools.probe.attempt import SLOW_S, UNFINISHED, Attempt, write
 
 Try = Callable[[], Awaitable[str]]  # returns the answer, or raises an error
 
@@ -30,7 +30,8 @@ async def keep_trying(tries: dict[str, Try], every: float, timeout: float, out: 
     """Start one attempt of each of ``tries`` every ``every`` seconds until SIGTERM.
 
     Attempts overlap: one that hangs does not delay the next. If the process itself is delayed, the
-    missed attempts are omitted; :func:`.figures.longest_pause` returns that time.
+    missed attempts are omitted; :func:`.figures.longest_pause` returns that time. At the end, open
+    attempts get :data:`SLOW_S` more seconds, and then count as failed.
     """
     loop = asyncio.get_running_loop()
     stop = asyncio.Event()
@@ -38,7 +39,12 @@ async def keep_trying(tries: dict[str, Try], every: float, timeout: float, out: 
     running: set[asyncio.Task[None]] = set()
 
     async def record(what: str, attempt: Try) -> None:
-        write(out, await attempt_once(what, attempt, timeout))
+        start = time.monotonic()
+        try:
+            write(out, await attempt_once(what, attempt, timeout))
+        except asyncio.CancelledError:
+            write(out, Attempt(start, time.monotonic(), False, what, UNFINISHED))
+            raise
 
     due = loop.time()
     while not stop.is_set():
@@ -52,6 +58,8 @@ async def keep_trying(tries: dict[str, Try], every: float, timeout: float, out: 
                 await stop.wait()
         except TimeoutError:
             continue
+    if running:
+        await asyncio.wait(running, timeout=SLOW_S)
     for task in running:
         task.cancel()
     await asyncio.gather(*running, return_exceptions=True)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 import time
 from collections.abc import Mapping, Sequence
@@ -29,10 +30,16 @@ class Running:
     """The probes of one measurement. A context manager that stops them at its end.
 
     ``probes`` maps names to command lines from :func:`command`, which the caller may wrap, e.g. to
-    run them in a network namespace. Each probe writes to ``folder``/NAME.jsonl.
+    run them in a network namespace. Each probe writes to ``folder``/NAME.jsonl. ``environment``
+    has further variables, for what must not be in a command line.
     """
 
-    def __init__(self, probes: Mapping[str, Sequence[str]], folder: Path) -> None:
+    def __init__(
+        self,
+        probes: Mapping[str, Sequence[str]],
+        folder: Path,
+        environment: Mapping[str, str] | None = None,
+    ) -> None:
         self.folder = folder
         self._processes: dict[str, subprocess.Popen[bytes]] = {}
         folder.mkdir(parents=True, exist_ok=True)
@@ -43,7 +50,11 @@ class Running:
             ):
                 # Ctrl-C must not reach them: their end would look like an outage.
                 self._processes[name] = subprocess.Popen(
-                    argv, stdout=out, stderr=err, start_new_session=True
+                    argv,
+                    stdout=out,
+                    stderr=err,
+                    start_new_session=True,
+                    env={**os.environ, **(environment or {})},
                 )
 
     def __enter__(self) -> Running:

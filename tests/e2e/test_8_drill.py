@@ -12,6 +12,7 @@ import pytest
 from deploys.host.operations.power import BOOT_ID
 from homelab import shell
 from homelab.installation import python
+from homelab.site import derived
 from homelab_tools.drill import faults, scripts
 from homelab_tools.lab.paths import REPO
 from tests.e2e.support import balancers
@@ -160,13 +161,20 @@ def test_a_plug_is_pulled(rig):
 def test_a_machine_reboots(rig):
     holder = balancers.holder(rig)
     boot = rig.root(holder, BOOT_ID)
-    with drill(rig, "reboot", "-y") as run:
+    url = f"http://{derived.dmz_address(rig.site)}/"  # the workload
+    with drill(rig, "reboot", "-y", "--url", f"{url}?token=hunter2") as run:
         run.until(f"Waiting for {holder}")
         wait_for([Condition("it is off", lambda: "on" * (rig.lab.state(holder) != "off"))], 180)
         rig.lab.start(holder)  # Docker leaves it off
         (fault,) = run.report(0, 2)["faults"]
     survived(fault)
     assert rig.root(holder, BOOT_ID) != boot
+    (asked,) = fault["urls"]
+    assert asked["url"] == f"{url}?…"
+    for phase in ("failure", "return"):
+        assert asked[phase]["over"], asked
+        assert asked[phase]["attempts"] > asked[phase]["bad"], asked
+    assert "hunter2" not in run.said + json.dumps(fault)
 
 
 def test_the_wrong_plug_is_pulled_and_its_machine_stays_off(rig):

@@ -59,8 +59,8 @@ class Rack:
             return Reply("")
         return self.struck
 
-    def drill(self, fault):
-        self.record = Record(fault, "cp1", "cp1")
+    def drill(self, fault, urls=()):
+        self.record = Record(fault, "cp1", "cp1", urls=[*urls])
         terminal = Terminal(sys.stdout, sys.stderr)
         course.Course(SITE, SITE.machines[0], self.record, self, terminal, 900).run()
         return self.record
@@ -127,6 +127,17 @@ def test_the_fault_of_a_plug_begins_at_the_last_heartbeat(rack, boots):
     record = rack.drill(PLUG)
     assert (record.began, [*record.marks]) == (30, ["fault", "back", "ready", "healthy"])
     assert ("lost its network" in str(record.notes)) != boots
+
+
+@pytest.mark.parametrize(("urls", "seconds"), [((), 20), (["a URL"], 50)])
+def test_the_plug_stays_out_longer_for_a_url(rack, urls, seconds):
+    rack.off = {"cp1": (30, 36)}
+    assert rack.drill(PLUG, urls).away == pytest.approx(30 + seconds, abs=1)
+
+
+def test_the_return_begins_at_the_last_look_that_missed_the_machine(rack):
+    rack.off = {"cp1": (30, 100)}
+    assert 100 - course.POLL_S <= rack.drill(PLUG).away < 100
 
 
 def test_no_plug_is_pulled(rack):

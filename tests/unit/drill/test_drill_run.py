@@ -3,18 +3,24 @@
 import io
 import socket
 import sys
+import time
+from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
 
 from homelab_tools.drill import clients, run
-from homelab_tools.drill.faults import StopError
+from homelab_tools.drill.faults import PLUG, StopError
+from homelab_tools.drill.record import Record
+from homelab_tools.drill.urls import Url
 from homelab_tools.drill.verdict import judge
 from homelab_tools.probe.api import NeverSentError
 from homelab_tools.screens.terminal import Terminal
 from homelab_tools.ssh import Reply
 from tests.unit.drill.drill_sites import record, site, status
 from tests.unit.probe.test_connections import serving
+from tests.unit.probe.test_keep_alive import BUSY, OK
+from tests.unit.probe.test_keep_alive import serving as answering
 
 
 @pytest.fixture
@@ -68,6 +74,50 @@ def test_a_refusal(drill, given, words):
     report, hit = drill("reboot", **given)
     assert words in report.stopped
     assert (hit, report.code, report.page) == ([], 1, None)
+
+
+def test_a_url_that_does_not_work_is_noticed_before_any_machine_is_asked(drill, monkeypatch):
+    monkeypatch.setattr(run.Drill, "_each", lambda *_: pytest.fail("it went on"))
+    with serving("HTTP/1.1 404 No\r\n\r\n") as port:
+        report, _ = drill("plug", url=[f"http://127.0.0.1:{port}/"])
+    assert (report.code, "HTTP 404" in report.stopped) == (1, True)
+
+
+@pytest.mark.parametrize(("query", "words"), [("", "plug --url {} -y"), ("?k=hunter2", "with -y")])
+def test_the_next_command_has_the_url_unless_that_may_hold_a_secret(drill, capsys, query, words):
+    with serving("HTTP/1.1 200 OK\r\n\r\n") as port:
+        url = f"http://127.0.0.1:{port}/"
+        report, _ = drill("plug", url=[url + query], yes=False)
+    assert report.stopped.endswith(words.format(url))
+    assert "hunter2" not in f"{report}{capsys.readouterr()}"
+
+
+def test_a_url_is_measured_by_its_own_probe_until_it_works_again(monkeypatch, capsys):
+    def course_run(self):
+        self.record.began = self.record.marks["fault"] = time.monotonic()
+        server.answers[:] = [BUSY] * 5 + [OK] * 100_000
+        while server.answers[0] is BUSY:
+            time.sleep(0.1)
+        self.record.away = self.record.marks["healthy"] = time.monotonic()
+
+    monkeypatch.setattr(run.Course, "run", course_run)
+    monkeypatch.setattr(run, "BEFORE_S", 0)
+    monkeypatch.setattr(run, "WATCH_S", run.AFTER_S + 1)
+    monkeypatch.setattr(run, "judge", lambda rack, one: judge(rack, with_api_clients(one)))
+    others = SimpleNamespace(probes=lambda _: {}, judge=lambda *_: record().verdicts)
+    with answering(*[OK] * 100_000) as server:
+        request = run.Request((), None, None, 900, True, False, url=[f"{server.url}?k=hunter2"])
+        one = run.Drill(site(), request, Terminal(sys.stdout, sys.stderr))
+        one.locks, one.urls = None, [Url(1, request.url[0], server.url, "127.0.0.1")]
+        one._measure(others, None, Record(PLUG, "cp1", "cp1", urls=one.urls))
+    (asked,) = one.report.outcomes[0].applications
+    assert [a.answer for a in asked.attempts].count("ValueError: HTTP 503") == 5
+    assert (asked.phases["failure"].bad >= 5, asked.works) == (True, True)
+    assert "hunter2" not in f"{asked}{asked.url.probe}{capsys.readouterr()}"
+
+
+def with_api_clients(one):
+    return replace(one, seen=record().seen | one.seen)
 
 
 def test_a_page_that_can_not_be_written_is_noticed_first(drill, tmp_path):

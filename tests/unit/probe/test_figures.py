@@ -6,7 +6,7 @@ from __future__ import annotations
 from itertools import chain
 
 import pytest
-from hypothesis import given
+from hypothesis import given, seed
 from hypothesis import strategies as st
 
 from homelab_tools.probe import figures
@@ -112,3 +112,59 @@ def test_a_spread_is_in_order(values: list[float]) -> None:
 def test_there_is_no_spread_of_nothing() -> None:
     with pytest.raises(ValueError, match="no figures"):
         figures.spread([])
+
+
+def requests(seconds, is_bad=lambda number: False):
+    """Ten a second from 0 on; a bad one times out."""
+    return in_order(
+        [
+            Attempt(n / 10, n / 10 + (1.1 if is_bad(n) else 0.01), not is_bad(n))
+            for n in range(seconds * 10)
+        ]
+    )
+
+
+def test_bad_requests_show_a_failure_that_the_outage_hides() -> None:
+    attempts = requests(90, lambda n: 100 <= n <= 540 and n % 2 == 0)
+    assert figures.longest_outage(attempts, 10, 80).seconds < 0.3
+    found = figures.bad_requests(attempts, 10, 80)
+    assert (found.attempts, found.bad, found.seconds, found.over) == (701, 221, 44, True)
+
+
+def test_a_slow_success_is_bad() -> None:
+    attempts = [Attempt(1, 2, True), Attempt(2, 3.25, True), Attempt(9, 9.5, True)]
+    assert figures.bad_requests(attempts, 0, 10) == figures.BadRequests(3, 1, 0, True, 1.25)
+
+
+def test_a_request_that_is_open_at_the_fault_counts() -> None:
+    attempts = [Attempt(1, 2, False), Attempt(4.5, 5.5, False), Attempt(6, 7, False)]
+    found = figures.bad_requests([*attempts, Attempt(21, 22, False)], 5, 20)
+    assert (found.attempts, found.bad, found.seconds) == (2, 2, 1.5)
+
+
+def test_a_failure_until_the_end_is_not_over_even_if_the_last_request_is_good() -> None:
+    assert not figures.bad_requests(requests(20, lambda n: n % 3 == 0), 5, 20).over
+
+
+def test_a_request_that_hangs_until_the_end_is_not_over() -> None:
+    found = figures.bad_requests(in_order(requests(20), [Attempt(5, 21, False)]), 5, 20)
+    assert (found.bad, found.seconds, found.over, found.slowest) == (1, 0, False, 16)
+
+
+def test_a_probe_without_attempts_is_no_success() -> None:
+    assert not figures.bad_requests(requests(10), 5, 20).over
+    with pytest.raises(ValueError, match="no attempt"):
+        figures.bad_requests(requests(10), 15, 20)
+
+
+@seed(1)
+@given(st.sets(st.integers(0, 199)), st.integers(0, 199))
+def test_bad_requests_match_the_failures_that_were_put_in(failed, cut) -> None:
+    attempts = requests(20, failed.__contains__)
+    whole = figures.bad_requests(attempts, 0, 20)
+    assert (whole.attempts, whole.bad) == (200, len(failed))
+    assert whole.seconds == pytest.approx((max(failed) - min(failed)) / 10 if failed else 0)
+    assert whole.over == all(n / 10 + 1.1 < 20 - figures.QUIET_S for n in failed)
+    parts = [figures.bad_requests(attempts, *ends) for ends in ((0, cut / 10), (cut / 10, 20))]
+    assert sum(part.bad for part in parts) >= whole.bad
+    assert max(part.seconds for part in parts) <= whole.seconds
