@@ -15,6 +15,13 @@ roll_addon() { # NAME WORKLOAD
 	[ "$(read_generation "$2")" != "$generation" ] || return 0
 	# If this fails, the last gate names the pod. It may need a repair that comes after this step.
 	$own_kubectl -n kube-system rollout status "$2" --timeout="${seconds}s" >/dev/null || :
+	# A rollout ends before its old pods do. kube-proxy keeps their conntrack entries until the
+	# controller manager has removed their endpoints, and a lookup that meets one gets no answer.
+	[ "$1" != coredns ] || within 30 old_dns_is_gone || :
+}
+old_dns_is_gone() {
+	ending=$($own_kubectl -n kube-system get pods -l k8s-app=kube-dns \
+		-o 'jsonpath={.items[*].metadata.deletionTimestamp}') && [ -z "$ending" ]
 }
 read_generation() {
 	$own_kubectl -n kube-system get "$1" --ignore-not-found -o 'jsonpath={.metadata.generation}'

@@ -17,6 +17,7 @@ echo "$3 $4" >> /calls
 """
 KUBECTL = """#!/bin/sh
 case "$*" in
+*" get pods "*) echo "wait for the old pods" >> /calls; echo 2020-01-01T00:00:00Z ;;
 *" get "*) cat /generation ;;
 *" rollout status "*) echo "wait for $5" >> /calls; exit 1 ;;
 esac
@@ -28,7 +29,7 @@ within() { "$2"; }
 api_is_ready() { [ ! -e /down ]; }
 api_works() { [ ! -e /stays-down ]; }
 """
-UPLOAD = "upload-config all"
+UPLOAD, OLD_PODS = "upload-config all", "wait for the old pods"
 STATIC_PODS = ["control-plane all", "etcd local", "kubelet-start --config"]
 
 
@@ -36,7 +37,7 @@ STATIC_PODS = ["control-plane all", "etcd local", "kubelet-start --config"]
     ("changed", "addons"),
     [
         ("kube-proxy", ["addon kube-proxy", "wait for daemonset/kube-proxy", "addon coredns"]),
-        ("coredns", ["addon kube-proxy", "addon coredns", "wait for deployment/coredns"]),
+        ("coredns", ["addon kube-proxy", "addon coredns", "wait for deployment/coredns", OLD_PODS]),
         ("none", ["addon kube-proxy", "addon coredns"]),
     ],
 )
