@@ -24,6 +24,7 @@ SHAPES = [
         r"()(?<![A-Za-z0-9+/])[A-Za-z0-9+/]{43}=",  # 32 bytes: the keys of etcd and WireGuard
         r"(Basic )[A-Za-z0-9+/]{8,}=*",
         r'(?i)((?:password|secret|token|key)\\+"\s*:\s*).+',  # JSON in a quoted string
+        r"(denied (?:the )?request: ).+",  # an admission webhook or policy may quote the pod
     )
 ]
 # A cause follows these words, not a token. MARK keeps without_secrets from matching them.

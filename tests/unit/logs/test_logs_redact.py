@@ -7,6 +7,7 @@ import pytest
 
 from homelab_tools.logs import known
 from homelab_tools.logs.redact import Redactor
+from homelab_tools.screens.files import HIDDEN
 from tests.unit.logs import planted
 
 PLANTED = [*planted.planted()]
@@ -28,6 +29,18 @@ def test_a_secret_is_hidden(redactor, kind, text, secret):
     assert secret not in redactor.text(text)
     (inside,) = json.loads(redactor.json(json.dumps({"diff": [text]})))["diff"]
     assert secret not in inside
+
+
+@pytest.mark.parametrize(
+    "by",
+    [
+        'admission webhook "a.home" denied the request',
+        "ValidatingAdmissionPolicy 'a' with binding 'a' denied request",
+    ],
+)
+def test_a_refusal_that_the_fencing_service_has_logged_quotes_no_pod(redactor, by):
+    line = f"w1 has the taint, but 1 pods are left: DELETE /api/v1/namespaces/a/pods/b: {by}: "
+    assert redactor.text(f"{line}it runs mysql -ptulip") == line + HIDDEN
 
 
 @pytest.mark.parametrize(
