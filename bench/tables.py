@@ -18,6 +18,8 @@ from homelab_tools.probe.results import MAIN, NOT_SEEN_S, Fault, as_markdown, fr
 
 PAGE = FOLDER.parent / "project/figures.md"
 CLIENTS = ("reads", FIXED_RATE, "writes", "ingress")
+PATHS = ("LoadBalancer", "Service", "DNS", "HTTPS", "ingress")  # to an application
+KEPT = "kept connections"  # four clients of its HTTPS URL
 
 
 def details(file: Path) -> str:
@@ -70,6 +72,26 @@ def _fencing() -> str:
     return "\n".join(lines)
 
 
+def _failover() -> str:
+    """Each path's seconds, and in brackets its bad requests. Planned work has only the latter."""
+    head = ("what loses power", "runs", *PATHS, "bad in the return", "kept connections")
+    lines = [f"|{'|'.join(head)}|", "|---" * len(head) + "|"]
+    for one in from_json((FOLDER / "failover.json").read_text()).faults:
+        middle = {figure: median(run[figure] for run in one.runs) for figure in one.runs[0]}
+        cells = []
+        for path in PATHS:
+            text = f"({middle[f'{path} bad']:.0f})"
+            text = f"{middle[path]:.1f} {text}" if path in middle else text
+            cells.append(f"**{text}**" if {path, f"{path} bad"} & {*missed_aims(one)} else text)
+        if KEPT in middle:
+            cells.append(f"{max(middle[f'{path} return bad'] for path in PATHS):.0f}")
+            cells.append(f"{middle[f'{KEPT} slowest']:.1f}")
+        lines.append(
+            f"|{one.title}|{len(one.runs)}|{'|'.join([*cells, '-', '-'][: len(head) - 2])}|"
+        )
+    return "\n".join(lines)
+
+
 def _durations() -> str:
     runs = results.Results.read(FOLDER / "bench.json").runs
     titles = {
@@ -106,6 +128,7 @@ def _volumes() -> str:
 def page() -> str:
     """The page's own text, with a current table between each pair of its marks."""
     tables = {
+        "failover": _failover(),
         "cilium": _faults("faults", *MAIN, "power-cycle"),
         "bridge": _faults("faults-bridge", "vip-holder-off"),
         "gateway": _faults("visitors", "vip-holder-off"),

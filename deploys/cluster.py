@@ -16,6 +16,7 @@ from deploys.bgp import phases as bgp
 from deploys.calico import phases as calico
 from deploys.certificates import phases as certificates
 from deploys.cilium import phases as cilium
+from deploys.failover import phases as failover
 from deploys.fencing import phases as fencing
 from deploys.host import phases as host
 from deploys.host_settings import phases as host_settings
@@ -93,6 +94,7 @@ PHASES = (
     access.save_kubeconfigs,
     unattended.install,
     fencing.install,
+    failover.install,
     platform.install,
     runtime_classes.install,
     health.repair_objects,

@@ -24,6 +24,7 @@ FOLDERS = (
     "platform",
     "unattended",
     "fencing",
+    "failover",
     "calico",  # after the others with objects, because its definitions take longest
     "upgrade",
     "host_settings",

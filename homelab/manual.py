@@ -14,7 +14,7 @@ GROUPS = {
     "Applications": (
         *("gitops", "flux", "ingress", "storage", "monitoring"),
         *("login", "vcluster", "kubevirt", "valkey"),
-        "tunnels",
+        *("tunnels", "failover"),
     ),
     "Operate": (
         *("inventory", "nodes", "patching", "upgrade", "status", "drift"),

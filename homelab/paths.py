@@ -23,6 +23,7 @@ HAPROXY_DOWN = "/run/homelab/haproxy.down"
 REMOVAL = "/var/lib/homelab/removal"  # the secrets of deploys/removal
 REMOVED = f"{REMOVAL}/removed"  # the mark of a machine that has heard of its removal
 REMOVAL_SERVICE = "homelab-removal.service"
+FAILOVER_MODULES = "/usr/local/lib/homelab/homelab_failover"
 CILIUM_CONFIG = "cilium-config"
 ROOT_APPLICATION = "platform"
 ARGO_CD_NAMESPACE = "argocd"

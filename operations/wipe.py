@@ -11,7 +11,7 @@ from facts.preflight.survey import CLAIM, IDENTITY, RESTORING, TOKENS
 from homelab import shell
 from homelab.documents.job import STAMPS
 from homelab.documents.kept import WAY_BACK
-from homelab.paths import CALICO_STATE, REMOVAL, REMOVAL_SERVICE
+from homelab.paths import CALICO_STATE, FAILOVER_MODULES, REMOVAL, REMOVAL_SERVICE
 from operations.step import step_script
 
 WIPE_CALICO = shell.script("operations/wipe_calico.sh", calico=CALICO_STATE)
@@ -31,7 +31,7 @@ REMAINS = (
 
 # The layers that depend on the machine's roles. It may join again with other roles.
 ROLE_LAYERS = (
-    *("haproxy", "keepalived", "serving", "renewal", "notify", "updates", "fencing"),
+    *("haproxy", "keepalived", "serving", "renewal", "notify", "updates", "fencing", "failover"),
     *("backup", "volumes", "backup-programs"),
 )
 
@@ -39,12 +39,14 @@ ROLE_LAYERS = (
 def reset_script() -> str:
     """Shell that stops the cluster's services and deletes all of the cluster's files."""
     stop = "systemctl disable --now {} 2>/dev/null || :"
-    services = ("homelab-fencing", "keepalived", "haproxy", "homelab-serving-csrs.timer", "kubelet")
+    watchers = ("homelab-fencing", "homelab-failover")
+    services = (*watchers, "keepalived", "haproxy", "homelab-serving-csrs.timer", "kubelet")
     return step_script(
         BEGIN,
         *(stop.format(name) for name in services),
         WIPE,
         _delete_layers(*ROLE_LAYERS),
+        f"rm -rf {FAILOVER_MODULES}",  # the records name only its files, and not its folders
         REMAINS,
         # Last, because these keep a removed machine's units from starting, and let it wipe itself.
         stop.format(REMOVAL_SERVICE),

@@ -7,6 +7,7 @@ from dataclasses import replace
 from pyinfra import host
 
 from deploys.balancer.documents.vip import keepalived
+from deploys.failover.conditions import pods_serve_again
 from deploys.networking.documents.network import network
 from deploys.networking.documents.network_activate import DROP_IN, FOLDER
 from deploys.networking.documents.network_managers import drop_ins
@@ -71,6 +72,8 @@ def change_network(run: Run, machine: Machine) -> None:
         *(() if same else network_conditions(run.site, machine)),
         *(conditions.balancer_works(run.site) if balances else ()),
     ]
+    if is_member and derived.is_node(machine) and run.site.kubernetes.fast_failover:
+        more.append(pods_serve_again(machine))  # the next node may have their only replacements
     with turn(run, machine, "Network", more, cuts=True, downtime=DOWNTIME):
         try_out(
             name=f"Network: {machine.name}, bond and address, with rollback",

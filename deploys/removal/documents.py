@@ -18,7 +18,7 @@ from operations.wipe import reset_script
 PROGRAM = "/usr/local/lib/homelab/homelab-removal"  # its name is that of the port's process
 WIPE = "/usr/local/lib/homelab/wipe-removed"
 # Each job's unit has the same lines. A drop-in for a unit that a machine lacks has no effect.
-SERVICES = ("keepalived", "kubelet", "haproxy", "homelab-fencing")
+SERVICES = ("keepalived", "kubelet", "haproxy", "homelab-fencing", "homelab-failover")
 # Pods and jobs stop with their slices. kubelet's cgroupRoot is a prefix of the pods' slice.
 STOPPED = (*(f"{name}.service" for name in SERVICES), SLICE, "*kubepods.slice")
 

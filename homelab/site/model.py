@@ -260,6 +260,8 @@ class Kubernetes(Declared):
     mirrors: tuple[Mirror, ...] = ()  # of registries, in the order in which they are tried
     spegel: bool = False  # Spegel, which you install, owns /etc/containerd/certs.d
     runtimes: tuple[Runtime, ...] = ()  # besides runc
+    # a silent node's pods leave their Services after about a second: docs/applications/failover.md
+    fast_failover: bool = True
 
 
 class Lock(Declared):

@@ -19,7 +19,7 @@ from facts.kubernetes.nodes import Node
 from homelab.documents.job import Job
 from homelab.site import Machine, Site, derived, gitops
 from homelab_tools.ssh import NO_ANSWER
-from homelab_tools.status import fencing
+from homelab_tools.status import failover, fencing
 from homelab_tools.status.etcd import NO_LEADER
 from homelab_tools.status.read import Seen
 from homelab_tools.wording import few, is_about_sudo
@@ -59,6 +59,7 @@ class Status:
     # Notes, which do not count for the health. None: the API has not answered.
     uncovered_pvcs: tuple[str, ...] | None = None
     default_storage_classes: tuple[str, ...] | None = None  # a new PVC gets the first
+    pods_out_of_service: Mapping[str, int] | None = None  # by the node that fell silent
 
     @property
     def healthy(self) -> bool:
@@ -105,12 +106,14 @@ def judge(site: Site, seen: Mapping[str, Seen], now: datetime) -> Status:
     blank = all(one and one.certificates == () and not one.unread for one in lists)
     needs_sudo = any(is_about_sudo(one.silent) for one in rack.seen.values())
     rows = tuple(_row(rack, machine) for machine in site.machines)
-    advice = (*_conflict_advice(rack), *fencing.advice(site, seen, rack.nodes))
+    advice = (*_conflict_advice(rack), *failover.advice(site, seen))
+    advice += (*fencing.advice(site, seen, rack.nodes),)
     read = [one.claims for one in rack.planes.values() if one.claims]
     volumes = next((one.volumes for one in read if one.volumes is not None), None)
     classes = next((one.default_classes for one in read if one.default_classes is not None), None)
     left_out = None if volumes is None else tuple(uncovered(site, volumes))
-    return Status(site.name, rows, checks, blank, needs_sudo, advice, left_out, classes)
+    notes = (left_out, classes, failover.counts(seen))
+    return Status(site.name, rows, checks, blank, needs_sudo, advice, *notes)
 
 
 def _conflict_advice(rack: _Rack) -> list[str]:

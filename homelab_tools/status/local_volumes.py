@@ -1,5 +1,5 @@
-"""Print which workloads each node's local volumes tie to it, after the answers of ``api_get`` and
-``storage_get``. It runs on a control plane. Of the pods, only names leave it."""
+"""Print which workloads each node's local volumes tie to it, after the answers of ``api_get``,
+``out_of_service`` and ``storage_get``. It runs on a control plane. Of pods, only names leave it."""
 
 import json
 from collections.abc import Iterator
@@ -8,6 +8,7 @@ from typing import Any
 from facts.kubernetes.api_get import connection, get_pages
 from facts.kubernetes.api_get import main as print_answers
 from facts.kubernetes.storage_get import print_storage
+from homelab_tools.status.out_of_service import print_counts
 
 PODS = "/api/v1/pods?limit=200&fieldSelector=status.phase!%3DSucceeded,status.phase!%3DFailed"
 Object = dict[str, Any]
@@ -31,9 +32,12 @@ def workload(about: Object) -> str:
     return f"{about['namespace']}/{next(owners, about['name']).removesuffix(f'-{template}')}"
 
 
-def main(kubeconfig: str, storage_class: str, seconds: str, *requests: str) -> None:
+def main(
+    kubeconfig: str, storage_class: str, nodes: str, reason: str, seconds: str, *requests: str
+) -> None:
     """A PVC that no pod uses is named itself."""
     print_answers(kubeconfig, seconds, *requests)  # first, because the list of pods may be long
+    print_counts(kubeconfig, nodes.split(), reason)
     claims = dict(places(print_storage(kubeconfig)["volumes"], storage_class))
     users: dict[str, list[str]] = {}
     for pod in get_pages(connection(kubeconfig), PODS)["items"] if claims else ():

@@ -15,6 +15,7 @@ from typing import Any
 
 from deploys.backup.volumes.claims import CLASS
 from deploys.balancer.conflicts import probe_arguments
+from deploys.failover.programs.endpoints import REASON
 from deploys.fencing.programs import etcd, state
 from facts import ceph, flux, jobs
 from facts.access.rbac import PATHS
@@ -29,7 +30,7 @@ from homelab import shell
 from homelab.program import python_command
 from homelab.site import Machine, Site, derived, gitops, power_switches
 from homelab_tools import ssh
-from homelab_tools.status import local_volumes
+from homelab_tools.status import local_volumes, out_of_service
 from homelab_tools.status.etcd import role
 
 WORKLOADS = ("deployments", "statefulsets", "daemonsets")
@@ -56,6 +57,7 @@ class Seen:
     verified: Mapping[str, str] | None = None  # the digest of each verified power switch
     probe: arp_replies.Replies | None = None
     claims: Storage | None = None
+    out_of_service: Mapping[str, int] | None = None  # by node: pods that failover has made unready
 
 
 def read(site: Site, seconds: float) -> dict[str, Seen]:
@@ -99,13 +101,15 @@ def _of_api(site: Site, seconds: int) -> dict[str, Question]:
     """They share one command, because Python's start takes longer than all requests."""
     paths = {**nodes.PATHS, **{kind: f"/apis/apps/v1/{kind}" for kind in WORKLOADS}}
     parsers: dict[str, Parse] = {"nodes": nodes.parse, "workloads": _workloads, "tied": _tied}
-    parsers["claims"] = parse_storage
+    parsers |= {"claims": parse_storage, "out_of_service": _out_of_service}
     if site.platform and site.platform.repository and site.platform.tool == gitops.FLUX:
         paths["all"], parsers["applications"] = flux.READINESS, flux.parse_readiness
     elif site.platform and site.platform.repository:
         paths["all"], parsers["applications"] = PATHS["applications"], _applications
-    words = (ADMIN, CLASS, str(seconds), *(f"{name}={path}" for name, path in paths.items()))
-    imports = [api_get.__name__, storage_get.__name__]
+    names = " ".join(node.name for node in derived.nodes(site))
+    requests = (f"{name}={path}" for name, path in paths.items())
+    words = (ADMIN, CLASS, names, REASON, str(seconds), *requests)
+    imports = [api_get.__name__, storage_get.__name__, out_of_service.__name__]
     command = python_command(local_volumes.__name__, *words, imports=imports)
     return {field: (command, parser) for field, parser in parsers.items()}
 
@@ -171,6 +175,10 @@ def _applications(output: list[str]) -> dict[str, str]:
 
 def _tied(output: list[str]) -> Any:
     return answers(output)["tied"].json()
+
+
+def _out_of_service(output: list[str]) -> dict[str, int]:
+    return {node: int(pods) for node, pods in answers(output)["out_of_service"].json().items()}
 
 
 def _verified(output: list[str]) -> dict[str, str]:

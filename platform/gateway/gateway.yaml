@@ -41,7 +41,7 @@ spec:
         - type: RequestRedirect
           requestRedirect: {scheme: https, statusCode: 301}
 ---
-# The pods of a dead machine count as ready until its node is NotReady. Without this, their visitors
+# The pods of a dead machine count as ready for a second or more. Without this, their visitors
 # would get an error after ten seconds. Only a request that was never sent is tried at another pod.
 apiVersion: gateway.envoyproxy.io/v1alpha1
 kind: BackendTrafficPolicy

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from deploys.failover.programs.endpoints import REASON
 from deploys.fencing import by_hand
 from deploys.fencing.operations import remove_script
 from deploys.fencing.programs.taint import KEY
@@ -111,3 +112,18 @@ def test_status_learns_which_workloads_have_a_local_volume_on_each_node(plane):
         "w1": ["default/my-web", "default/shell", "default/unused (PVC)"],
         "w2": ["default/sql"],
     }
+
+
+def test_status_counts_the_pods_that_are_out_of_service(plane):
+    node = site().machines[0].name
+    command, parse = read.questions_for(site(), site().machines[0], 30)["out_of_service"]
+    assert parse(plane.does(command).splitlines()) == {}
+    for name, reason in (("out", REASON), ("crashes", "ContainersNotReady")):
+        cluster.create(plane, pod(name, node))
+        status = {"conditions": [{"type": "Ready", "status": "False", "reason": reason}]}
+        patch = json.dumps({"status": status})
+        plane.does(f"kubectl patch pod/{name} --subresource=status -p '{patch}'")
+    endpoint = {"addresses": ["10.0.0.1"], "nodeName": node, "conditions": {"ready": False}}
+    head = {"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "metadata": {"name": "a"}}
+    cluster.create(plane, head | {"addressType": "IPv4", "endpoints": [endpoint]})
+    assert parse(plane.does(command).splitlines()) == {node: 1}

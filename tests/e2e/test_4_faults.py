@@ -60,6 +60,9 @@ def test_a_fault(rig: Rig, report: Report, repeats: int, fault: Fault) -> None:
             limit = aim * REGRESSION if aim else UNSEEN_S + NOT_SEEN_S
             outage = measured.outages[name].seconds
             assert outage <= limit, f"{name} were out for {outage:.2f} s; the aim is {aim:g} s"
+        if fault.bad_s:
+            assert measured.bad["service"].attempts
+            assert all(bad.seconds <= fault.bad_s for bad in measured.bad.values()), measured.bad
         if not fault.may_share_vip and not rig.emulated:
             advert = rig.site.timings.advert_ms / 1000
             # While the probe itself was blocked, it could not see whether one of the two had given

@@ -7,12 +7,13 @@ from collections import Counter
 from itertools import count
 
 from tests.simulation import seeds
+from tests.simulation.failover import seeds as failover_seeds
 from tests.simulation.judge import HarmError
 
 
-def replay(seed):
+def replay(run, seed):
     try:
-        print(*seeds.run(seed).clock.timeline, sep="\n")
+        print(*run(seed).clock.timeline, sep="\n")
     except HarmError as harm:
         print(*harm.__notes__, harm, sep="\n")
         return 1
@@ -20,19 +21,20 @@ def replay(seed):
     return 0
 
 
-def search(first, minutes):
+def counted(cluster):
+    """Return what the services have done in a run."""
+    if hasattr(cluster, "alarms"):
+        return {"pods taken out": len({pod for _, pod in cluster.alarms.writes})}
+    judge = cluster.judge
+    wrong = sum(cut.victim != cut.plug.name for cut in judge.cuts)
+    return {"cuts": len(judge.cuts), "of them by swapped cords": wrong, "taints": len(judge.taints)}
+
+
+def search(run, first, minutes):
     end, seen, harms = time.monotonic() + 60 * minutes, Counter(), 0
     for seed in count(first):
         try:
-            judge = seeds.run(seed).judge
-            wrong = sum(cut.victim != cut.plug.name for cut in judge.cuts)
-            seen.update(
-                {
-                    "cuts": len(judge.cuts),
-                    "of them by swapped cords": wrong,
-                    "taints": len(judge.taints),
-                }
-            )
+            seen.update(counted(run(seed)))
         except HarmError as harm:
             harms += 1
             print(f"seed {seed}: {harm}", flush=True)
@@ -52,5 +54,7 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(prog="./nox -s simulation --")
     parser.add_argument("seed", type=int, help="to replay; with --minutes, the first one to try")
     parser.add_argument("--minutes", type=float, help="try seeds for so long")
+    parser.add_argument("--failover", action="store_true", help="that service, instead of fencing")
     given = parser.parse_args()
-    sys.exit(search(given.seed, given.minutes) if given.minutes else replay(given.seed))
+    run = failover_seeds.run if given.failover else seeds.run
+    sys.exit(search(run, given.seed, given.minutes) if given.minutes else replay(run, given.seed))

@@ -109,19 +109,25 @@ class Cluster:
             self.services.pop(name).kill()
 
     def start_service(self, name, after_s=RESTART_S):
-        machine = self.machines[name]
+        machine, main = self.machines[name], self.program(name)
+
+        def start():
+            if machine.state == "running" and name not in self.services:
+                self.services[name] = Process(self.clock, machine, main)
+
+        self.clock.after(after_s, start)
+
+    def handle(self, method, path, body):
+        return kubernetes.handle(self, method, path, body)
+
+    def program(self, name):
+        """Return what the service of this control plane runs."""
         settings = replace(
             documents.settings(self.site, derived.machine(self.site, name)),
             lock=str(self.folder / f"{name}.lock"), passwords=str(self.folder / "passwords"),
             duty=str(self.folder / name / "duty"), notify=["notify"],
         )  # fmt: skip
-
-        def start():
-            if machine.state == "running" and name not in self.services:
-                process = Process(self.clock, machine, lambda: watch.Watch(settings).run())
-                self.services[name] = process
-
-        self.clock.after(after_s, start)
+        return lambda: watch.Watch(settings).run()
 
     def _say(self, text):
         self.clock.log(f"{current().machine.name}: {' '.join(text.split())}")
@@ -137,7 +143,7 @@ def _power(machine, kind, power_on):
 
 
 @contextmanager
-def simulated(chance=0, declared=None, kind="tasmota", power_on=True):
+def simulated(chance=0, declared=None, kind="tasmota", power_on=True, model=Cluster):
     """Yield a cluster whose services have warmed up, and check its properties at the end.
 
     ``chance`` may be a seed. ``kind`` and ``power_on`` are for all nodes, or by machine.
@@ -148,7 +154,7 @@ def simulated(chance=0, declared=None, kind="tasmota", power_on=True):
     kinds = dict.fromkeys(names, kind) if isinstance(kind, str) else kind
     power_on = names * power_on if isinstance(power_on, bool) else power_on
     with TemporaryDirectory() as folder, ExitStack() as stack:
-        cluster = Cluster(chance, Path(folder), declared, kinds, power_on)
+        cluster = model(chance, Path(folder), declared, kinds, power_on)
         cluster.at_end = stack.callback
         for target, name, model in _seams(cluster):
             stack.enter_context(patch.object(target, name, model))
@@ -176,7 +182,7 @@ def _seams(cluster):
     yield reach, "answering", cluster.network.answering
     others = SimpleNamespace(Popen=cluster._popen, DEVNULL=subprocess.DEVNULL)
     for name, module in [*sys.modules.items()]:
-        if name.startswith("deploys.fencing.programs."):
+        if name.startswith(("deploys.fencing.programs.", "deploys.failover.programs.")):
             for attribute, model in ("time", Time), ("say", cluster._say), ("subprocess", others):
                 if hasattr(module, attribute):
                     yield module, attribute, model

@@ -97,9 +97,12 @@ class Node:
             },
         }
 
+    def reaches_api(self):
+        return not self.is_stuck and any(map(self._reaches, self.cluster.planes))
+
     def _renew(self):
         cluster = self.cluster
-        if self.is_stuck or not any(map(self._reaches, cluster.planes)):
+        if not self.reaches_api():
             cluster.clock.after(cluster.chance.uniform(*RETRY_S), self._renew)
             return
         if self._boot != self.machine.booted:  # the Node's status has the boot ID
@@ -126,22 +129,24 @@ def request(cluster, client, method, path, body=None):
     """Takes the place of Api.request, which is the client of etcd too."""
     process, chance = current(), cluster.chance
     me, began, answer = process.machine.name, cluster.clock.now, []
-    if cluster.etcd.is_electing and chance.random() < 0.5:  # others get lost with the old leader
+    can_wait = client._answer_s > ELECTION_S[1]
+    if cluster.etcd.is_electing and can_wait and chance.random() < 0.5:  # others get lost
         process.sleep(ELECTION_S[1])
     if cluster.etcd.serves(me):
         is_etcd = path.startswith("/v3/")
-        handle = partial(cluster.etcd.handle, me) if is_etcd else partial(_handle, cluster, method)
+        handle = partial(cluster.etcd.handle, me) if is_etcd else partial(cluster.handle, method)
         try:
             answer.append(handle(path, body))
         finally:
             process.sleep(chance.uniform(0.002, 0.05))
     if answer and not cluster.network.loses_reply(me):
         return answer[0]
-    process.sleep(0 if cluster.etcd.stopped[me] else max(began + ANSWER_S - cluster.clock.now, 0))
+    left_s = max(began + client._answer_s - cluster.clock.now, 0)
+    process.sleep(0 if cluster.etcd.stopped[me] else left_s)
     raise ApiError(f"{client._who} does not answer")
 
 
-def _handle(cluster, method, path, body):
+def handle(cluster, method, path, body):
     nodes, name = cluster.nodes, path.rpartition("/")[2].rpartition("=")[2]
     if path == taint.NODES:
         return {"items": [node.as_object() for node in nodes.values()]}

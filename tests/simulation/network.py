@@ -54,6 +54,7 @@ class Network:
         self.unplugged = Counter()  # by name
         self.lost = Counter()  # by sender and receiver
         self.lossy = Counter()  # the machines whose requests arrive, while replies may not
+        self.loss = 0.3  # the share of those replies
         self._names = {one.address: name for name, one in cluster.machines.items()}
         # systemd-networkd removes the routes of a link without a carrier
         self._drops_routes = cluster.chance.random() < 0.5
@@ -70,13 +71,13 @@ class Network:
         return self.is_up(one) and self.is_up(other) and not is_lost
 
     def loses_reply(self, name):
-        return self.lossy[name] and self.cluster.chance.random() < 0.3
+        return self.lossy[name] and self.cluster.chance.random() < self.loss
 
-    def answering(self, addresses, seconds):
+    def answering(self, addresses, seconds, pace_s=0.25):
         """Takes the place of reach.answering."""
         process, found = current(), set()
         me = process.machine.name
-        for _ in range(round(seconds / 0.25)):
+        for _ in range(round(seconds / pace_s)):
             if len(found) == len(addresses):
                 break
             if self.unplugged[me] and self._drops_routes:
@@ -85,6 +86,6 @@ class Network:
                 name = self._names[address]
                 if address not in found and self.connects(me, name) and not self.loses_reply(me):
                     found.add(address)
-            process.sleep(0.25)
+            process.sleep(pace_s)
         self.cluster.judge.probed(me, {self._names[one]: one in found for one in addresses})
         return found

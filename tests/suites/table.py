@@ -86,6 +86,13 @@ def _storage(name, about, test) -> Suite:
     )
 
 
+def _failover(name, about, *tests, **environment) -> Suite:
+    return _cluster(
+        name, about, *(f"o_failover::{test}" for test in tests),
+        options=("--all", "--repeats=5", CILIUM), code=(*CONTAINERS, "platform"), **environment,
+    )  # fmt: skip
+
+
 def _conformance(name, about, only, *before) -> Suite:
     code = tuple(path for path in CONTAINERS if path.removeprefix(":!") not in CONFORMANCE)
     last = "the_network_tests_pass" if only == "network" else f"the_labs_command_passes[{only}]"
@@ -128,11 +135,11 @@ _SAMPLE = ("ca-key-copied", "firewall-gone", "haproxy-edited", "one-byte-of-a-pr
 _BOND = "1_trial::the_first_change_from_a_single_port_to_the_bond"
 
 QUICK = _cluster(
-    "quick", "in `./nox`: deploy, second run, a lost VIP holder, six drifts, backup, restore",
+    "quick", "in `./nox`: deploy, second run, two power cuts, six drifts, backup, restore",
     "2_again::the_plan_of_a_second_run_is_empty",
     "2_again::a_second_run_changes_and_restarts_nothing",
     "3_cluster", "3_commands", "3_impostors",
-    *_drifts(*_SAMPLE), *_faults("vip-holder-and-leader-off"),
+    *_drifts(*_SAMPLE), *_faults("vip-holder-and-leader-off", "worker-off"),
     "8_backup", options=(BRIDGE, "--wheel"),
     code=(*CONTAINERS, "pyproject.toml", "tests/installation.py"),
 )  # fmt: skip
@@ -216,6 +223,16 @@ _ALL = (
     _cluster("drill", "`homelab drill`: each fault, a killed controller, a wrong plug", "8_drill"),
     _cluster("fencing", "by hand and with mock plugs: power cuts, a dead plug, no false alarm",
              "m_fencing", options=(*LONG, CILIUM), code=(*CONTAINERS, "tests/power_switches.py")),
+    _failover("failover", "what an application's users see when a worker loses power",
+              "a_worker_loses_power", "a_worker_loses_power_without_the_service"),
+    _failover("failover-three", "the same with three machines; a patch and an upgrade",
+              "a_leader_loses_power", "a_leader_loses_power_without_the_service",
+              "a_patch_with_reboots", "an_upgrade", HOMELAB_WORKERS="0"),
+    _failover("failover-alarms", "false alarms end by themselves, and packet loss causes none",
+              "a_healthy_node_serves_again_although_the_services_have_died",
+              "the_health_check_after_a_network_change_waits_for_the_pods",
+              "status_names_the_node", "an_idle_service_needs_under_two_percent_of_a_core",
+              "busy_cores_and_packet_loss_cause_no_alarm"),
     _cluster("updates", "Debian's updates by timers; a machine that stays off", "8_timers"),
     _cluster("bad-days", "the messages of a deploy that can't work", "9_bad_days"),
     _cluster("breaking", "the commands of docs/lab/exercises.md", "9_walk",

@@ -56,9 +56,11 @@ class Api:
         port: int = PORT,
         host: str = "kubernetes",
         trust: Callable[[ssl.SSLContext], None] = _trust,
+        answer_s: float = ANSWER_S,
     ) -> None:
         """The arguments are for another server on this machine. ``host`` is in its certificate."""
         self._who, self._port, self._host, self._trust = who, port, host, trust
+        self._answer_s = answer_s
         self._link: http.client.HTTPConnection | None = None
 
     def request(self, method: str, path: str, body: object = None) -> Any:
@@ -88,6 +90,6 @@ class Api:
         self._trust(context)
         link = http.client.HTTPConnection("127.0.0.1", self._port)
         link.auto_open = 0  # it would connect again without TLS
-        plain = socket.create_connection((link.host, link.port), ANSWER_S)
+        plain = socket.create_connection((link.host, link.port), self._answer_s)
         link.sock = context.wrap_socket(plain, server_hostname=self._host)
         return link

@@ -10,7 +10,7 @@ from base64 import b64decode, b64encode
 from collections.abc import Mapping
 from typing import Any
 
-from .api import Api
+from .api import ANSWER_S, Api
 
 PREFIX = "/homelab/fencing/"
 PKI, PORT = "/etc/kubernetes/pki/etcd", 2379
@@ -20,8 +20,8 @@ Keys = dict[str, tuple[str, int]]  # by the name after PREFIX: the text and its 
 class Etcd:
     """The member on this control plane. Each answer needs the quorum."""
 
-    def __init__(self) -> None:
-        self._api = Api("etcd", PORT, "localhost", _trust)
+    def __init__(self, answer_s: float = ANSWER_S) -> None:
+        self._api = Api("etcd", PORT, "localhost", _trust, answer_s)
 
     def read(self) -> Keys:
         end = f"{PREFIX[:-1]}0"  # "0" follows "/"

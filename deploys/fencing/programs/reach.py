@@ -15,7 +15,7 @@ PACE_S = 0.25
 SILENCE = (errno.EINPROGRESS, errno.EHOSTUNREACH, errno.ETIMEDOUT)
 
 
-def answering(addresses: list[str], seconds: float) -> set[str]:
+def answering(addresses: list[str], seconds: float, pace_s: float = PACE_S) -> set[str]:
     """Those that answer a ping, or accept or refuse a connection, within ``seconds``.
 
     OSError if this machine can't ask, for example without a route: that is no silence.
@@ -27,7 +27,7 @@ def answering(addresses: list[str], seconds: float) -> set[str]:
             pings.setblocking(False)
             for call in calls.values():
                 call.setblocking(False)
-            for attempt in range(max(round(seconds / PACE_S), 3)):
+            for attempt in range(max(round(seconds / pace_s), 3)):
                 for address in calls.keys() - found:
                     pings.sendto(ECHO, (address, 0))
                     if not attempt:  # kubelet logs each connection without a TLS handshake
@@ -40,7 +40,7 @@ def answering(addresses: list[str], seconds: float) -> set[str]:
                         raise OSError(code, f"can't ask {address}: {errno.errorcode[code]}")
                 if found == calls.keys():
                     break
-                time.sleep(PACE_S)
+                time.sleep(pace_s)
                 found |= _replies(pings) & calls.keys()
     finally:
         for call in calls.values():

@@ -59,6 +59,8 @@ class Fault:
     # The target of the writer that does not wait; None: it does not run. 0: NOT_SEEN_S above its
     # own delay, which the fault "nothing" measures.
     fixed_rate: float | None = None
+    # The limit for the time from an application's first bad request to its last. `hold` is longer.
+    bad_s: float | None = None
 
 
 def choose(rig: Rig, victim: Victim) -> str:
@@ -142,7 +144,7 @@ FAULTS = [
     Fault("neither-off", "a control plane without the VIP and etcd's leadership loses power",
           "neither", _power_off, _power_on, LEADER, long=True),
     Fault("worker-off", "a worker loses power", "worker",
-          _power_off, _power_on, UNSEEN, long=True),
+          _power_off, _power_on, UNSEEN, hold=20, bad_s=10),
     Fault("dns-off", "a machine with a pod of CoreDNS loses power", "dns",
           _power_off, _power_on, {"dns": 3.0}, long=True),
     Fault("announcer-off", "the machine that answers for a Service's address loses power",

@@ -22,6 +22,7 @@ from tests.e2e.support.rig import OUTSIDE, in_network
 from tests.e2e.support.storage import Storage
 
 NAMESPACE, NAME = "envoy-gateway-system", "web.home.internal"
+INGRESS = f"ingress=_lab.ingress.replace(http_node_port={HTTP}, proxy_protocol=True)"
 PODS = {
     "gateway": f"-n {NAMESPACE} -l gateway.envoyproxy.io/owning-gateway-name=internet",
     "LAN's gateway": f"-n {NAMESPACE} -l gateway.envoyproxy.io/owning-gateway-name=home",
@@ -78,8 +79,7 @@ class Gateway:
     def __init__(self, rig):
         self.rig, self.lab = rig, Storage(rig, ("gateway", "envoy"))
         self.ca = rig.folder / "gateway.crt"
-        change = f"ingress=_lab.ingress.replace(http_node_port={HTTP}, proxy_protocol=True)"
-        self.inventory = sites.changed(rig, "gateway", change)
+        self.inventory = sites.changed(rig, "gateway", INGRESS)
 
     @property
     def visitor(self):

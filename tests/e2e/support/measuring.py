@@ -23,6 +23,7 @@ BEFORE_S = 1.5  # the probes run this long before the fault
 AFTER_S = 1.0  # and this long after the cluster is healthy again
 SERVED_AGAIN_S = 1.0  # the cluster works again if there was no failure for this time
 GIVEN_UP_S = 60.0  # after this time, a machine is switched on again even if no other one took over
+OF_APPLICATIONS = ("service", "dns", "ingress", "lan")
 EMULATED = 10  # emulated machines may take this many times as long
 
 
@@ -33,6 +34,7 @@ class Measured:
     victim: str
     outages: dict[str, figures.Gap]
     failed: dict[str, figures.Tally]  # by probe
+    bad: dict[str, figures.BadRequests]  # by probe of an application, until the fault's end
     shared_vip: float
     vip_moves: int
     blind: float  # the longest time for which a probe itself was blocked
@@ -52,6 +54,8 @@ class Measured:
                 for name in ("reads", "service", "dns", "ingress", "lan")
                 if name in self.failed
             },
+            **{f"{name} bad": bad.bad for name, bad in self.bad.items()},
+            **{f"{name} bad for": round(bad.seconds, 2) for name, bad in self.bad.items()},
             "two holders": round(self.shared_vip, 3),
             "VIP moves": self.vip_moves,
             "healthy again": round(self.recovered, 1),
@@ -140,6 +144,11 @@ def _judge(
         victim=victim,
         outages=outages,
         failed=tallies,
+        bad={
+            name: figures.bad_requests(kinds[name], began, fixed if fault.fix else healthy)
+            for name in OF_APPLICATIONS
+            if name in kinds
+        },
         shared_vip=figures.longest_shared(seen["holders"], began, healthy),
         # Starts before the fault, because a VIP holder that fails at once is not visible after it.
         vip_moves=len(figures.holders(seen["holders"], began - BEFORE_S, healthy)) - 1,

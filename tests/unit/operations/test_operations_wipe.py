@@ -11,6 +11,7 @@ from facts.layer import APPLIED
 from facts.preflight.survey import CLAIM, RESTORING, TOKENS
 from homelab.documents.job import STAMPS
 from homelab.documents.kept import WAY_BACK
+from homelab.paths import FAILOVER_MODULES
 from homelab.site import Backup
 from operations.layer import apply_script, pack_documents
 from operations.step import FILE, step_script
@@ -61,6 +62,7 @@ def test_a_reset_stops_the_services_for_good_before_it_deletes(member):
     member.does(reset_script())
     calls = member.read("/calls").splitlines()
     assert "systemctl disable --now homelab-fencing" in calls
+    assert "systemctl disable --now homelab-failover" in calls
     for name in ("keepalived", "haproxy", "homelab-serving-csrs.timer", "kubelet"):
         assert f"systemctl disable --now {name}" in calls
 
@@ -72,7 +74,8 @@ def test_a_reset_leaves_no_file_of_a_control_plane_for_a_later_worker(member):
     managed = {p for one in worker for p in (*one.absent, *(d.path for d in one.documents))}
     own = {document.path for layer in plane for document in layer.documents} - managed
     plane = [*plane, fencing(site, site.machines[0])]
-    own |= {d.path for one in plane if one.name in ("volumes", "fencing") for d in one.documents}
+    whole = ("volumes", "fencing", "failover")
+    own |= {d.path for one in plane if one.name in whole for d in one.documents}
     for layer in plane:
         if files := tuple(document for document in layer.documents if document.path in own):
             bare = replace(layer, documents=files, check="", activate="", absent=())
@@ -80,12 +83,13 @@ def test_a_reset_leaves_no_file_of_a_control_plane_for_a_later_worker(member):
     edited = "/etc/haproxy/haproxy.cfg"
     enabled = "/etc/systemd/system/timers.target.wants/homelab-backup.timer"
     own.add(failed := f"{STAMPS}/homelab-updates-turns.failed")
+    own.add(FAILOVER_MODULES)
     for path in (edited, enabled, failed):
         member.write(path)
     member.program("systemctl", '#!/bin/sh\necho "$*" >>/calls')
 
     member.does(reset_script())
-    assert member.sh(f"ls {' '.join(own)} {enabled} {APPLIED}/haproxy").out.split() == [edited]
+    assert member.sh(f"ls -d {' '.join(own)} {enabled} {APPLIED}/haproxy").out.split() == [edited]
     assert "stop homelab-renewal.timer homelab-renewal.service" in member.read("/calls")
 
 

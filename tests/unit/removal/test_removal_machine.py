@@ -5,6 +5,7 @@ import sys
 
 import pytest
 
+from deploys.failover.documents import SERVICE as FAILOVER
 from deploys.fencing.documents import SERVICE as FENCING
 from deploys.removal.documents import PROGRAM, STOPPED, WIPE, removal
 from deploys.removal.ledger import hash_of
@@ -153,9 +154,8 @@ def test_all_services_and_jobs_obey_the_mark():
     assert {"homelab-backup", "homelab-volumes", "homelab-updates"} < {job.name for job in jobs}
     assert all(UNLESS_REMOVED in job.service.partition("[Service]")[0] for job in jobs)
     obey = {one.path.split("/")[-2] for one in LAYER.documents if UNLESS_REMOVED in one.text}
-    assert obey == {
-        f"{u}.d" for u in ("kubelet.service", "keepalived.service", "haproxy.service", FENCING)
-    }
+    units = ("kubelet.service", "keepalived.service", "haproxy.service", FENCING, FAILOVER)
+    assert obey == {f"{unit}.d" for unit in units}
 
 
 def test_the_firewall_admits_machines_that_are_no_nodes_any_more():

@@ -86,7 +86,7 @@ def test_cephfs_needs_a_backup_of_its_own():
     assert "CephFS" in check.text
 
 
-FOR_ADVICE = ("tied", "verified", "claims")  # no check needs them
+FOR_ADVICE = ("tied", "verified", "claims", "out_of_service")  # no check needs them
 
 
 @pytest.mark.parametrize("field", [f.name for f in fields(Seen) if f.name not in FOR_ADVICE][1:])

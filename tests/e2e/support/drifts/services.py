@@ -158,6 +158,19 @@ BALANCER = (
         "keepalived.unit/cp3",
     ),
     make_drift(
+        "failover-stopped",
+        "cp2",
+        "systemctl stop homelab-failover",
+        "systemctl start homelab-failover",
+        "failover.unit/cp2",
+    ),
+    make_drift(
+        "failover-edited",
+        "cp2",
+        *edited("/usr/local/lib/homelab/failover", "# mine"),
+        "failover.file/cp2",
+    ),
+    make_drift(
         "fixed-neighbour",
         "w1",
         # the present holder's, so that the machine works until the VIP moves
