@@ -162,7 +162,8 @@ class Timings(Declared):
 
     advert_ms: int = 100  # VRRP version 3 advertisement interval (RFC 5798)
     advert_fall: int = 6  # adverts missed in a row until a backup takes the VIP (the RFC has 3)
-    reach_ms: int = 150  # interval and time-out of balancers' connections to each control plane
+    # interval and time-out of balancers' connections to each control plane; fast failover's pace
+    reach_ms: int = 150
     reach_fall: int = 8  # failed connections until the machine is no longer used
     check_ms: int = 500  # interval at which HAProxy checks whether each API server is ready
     check_timeout_ms: int = 500  # time-out of that check

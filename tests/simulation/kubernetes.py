@@ -132,7 +132,9 @@ def request(cluster, client, method, path, body=None):
     can_wait = client._answer_s > ELECTION_S[1]
     if cluster.etcd.is_electing and can_wait and chance.random() < 0.5:  # others get lost
         process.sleep(ELECTION_S[1])
-    if cluster.etcd.serves(me):
+    path, _, deadline = path.partition("?timeout=")
+    is_late = deadline and cluster.clock.now - began > float(deadline.removesuffix("s"))
+    if cluster.etcd.serves(me) and not is_late:
         is_etcd = path.startswith("/v3/")
         handle = partial(cluster.etcd.handle, me) if is_etcd else partial(cluster.handle, method)
         try:

@@ -6,11 +6,14 @@ from collections.abc import Callable, Collection, Sequence
 from datetime import UTC, datetime
 
 from ...fencing.programs import say, taint
-from ...fencing.programs.api import CONFLICT, NOT_FOUND, Api, ApiError
+from ...fencing.programs.api import ANSWER_S, CONFLICT, NOT_FOUND, Api, ApiError
 from . import endpoints
 from .endpoints import Object, Removal
 
 CORE, DISCOVERY = "/api/v1", "/apis/discovery.k8s.io/v1"
+# The API server drops a write that it could not finish in this time, as when its machine froze:
+# https://github.com/kubernetes/apiserver/blob/v0.36.0/pkg/endpoints/filters/request_deadline.go
+DEADLINE = f"?timeout={ANSWER_S}s"
 
 
 class TakeOut:
@@ -36,7 +39,7 @@ class TakeOut:
             confirm()
             uids = {one.uid for one in concerned}
             try:
-                api.request("PATCH", path, patch)
+                api.request("PATCH", path + DEADLINE, patch)
             except ApiError as error:
                 if error.status in (CONFLICT, NOT_FOUND):
                     changed.update(uids)

@@ -29,6 +29,11 @@ def test_random_faults_break_no_property(first):
     assert any(run.alarms.writes for run in runs)
 
 
+def test_a_control_plane_that_froze_during_a_write_does_not_finish_it():
+    said = timeline(seeds.run(5614))
+    assert "pods/app1-2/status: no answer" in said
+
+
 def test_a_seed_replays_its_timeline():
     assert seeds.run(3).clock.timeline == seeds.run(3).clock.timeline
 
