@@ -203,20 +203,34 @@ def others_sound(others: Sequence[str], joining: Sequence[str]) -> Condition:
     )
 
 
+# kubeadm's add-ons, and the pod networks that the deploy installs. Another pod network shows in the
+# nodes' readiness and in the test of the traffic.
+SYSTEM_ADD_ONS = (
+    *("coredns", "kube-proxy", "calico-node", "calico-kube-controllers"),
+    *("cilium", "cilium-envoy", "cilium-operator", "hubble-relay", "clustermesh-apiserver"),
+)
+
+
 def system_pods() -> Condition:
     """DNS, proxy and pod network, because a node can be Ready without them."""
-    return add_ons_ready("kube-system")
+    return add_ons_ready("kube-system", SYSTEM_ADD_ONS)
 
 
-def add_ons_ready(namespace: str) -> Condition:
-    """The condition reads Deployments and DaemonSets, not pods: a pod that was evicted, or ended
-    with its node, stays in the list for days, although another one has replaced it."""
+def add_ons_ready(namespace: str, names: Sequence[str] = ()) -> Condition:
+    """Return the condition that these Deployments and DaemonSets are ready where they exist.
+
+    Others in the namespace are the owner's, and block nothing; without ``names``, all count. It
+    reads no pods: one that was evicted, or ended with its node, stays in the list for days,
+    although another one has replaced it.
+    """
+    counts = f" && $1 ~ /^({'|'.join(names)})$/" if names else ""
     unavailable = "{.status.unavailableReplicas}{.status.numberUnavailable}"
     return Condition(
         f"every add-on of {namespace} is ready",
         f"owners=$({KUBECTL} -n {namespace} get deployments,daemonsets -o jsonpath="
         f"'{{range .items[*]}}{{.metadata.name}} {unavailable}{{\"\\n\"}}{{end}}') || exit 1; "
-        'echo "$owners" | awk \'NF {n++} $2 > 0 {bad = bad " " $1 " (" $2 " not ready)"} '
+        f'echo "$owners" | awk \'NF {{n++}} $2 > 0{counts} '
+        '{bad = bad " " $1 " (" $2 " not ready)"} '
         'END {print bad ? bad : n ? "all" : "there are no pods"; exit bad != "" || !n}\'',
         f"{KUBECTL} -n {namespace} get pods -o wide; {KUBECTL} -n {namespace} describe pods",
     )

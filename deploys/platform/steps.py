@@ -30,6 +30,12 @@ from operations.kubeadm import KUBECTL
 from operations.run import Run, ask_all, once, refuse
 
 ROOT = f"{KUBECTL} -n {platform.NAMESPACE} get {platform.RESOURCE}"
+# Of Argo CD's install.yaml. The owner may add others to its namespace, such as the Image Updater.
+DEPLOYMENTS = tuple(
+    f"argocd-{name}"
+    for name in ("server", "repo-server", "redis", "dex-server",
+                 "applicationset-controller", "notifications-controller")
+)  # fmt: skip
 MESSAGES = "{.status.conditions[*].message} {.status.operationState.message}"
 
 
@@ -103,7 +109,7 @@ def install_platform(run: Run) -> None:
     gate.pass_gate(
         name="Platform: health check",
         gate="platform",
-        conditions=[conditions.add_ons_ready(platform.NAMESPACE)],
+        conditions=[conditions.add_ons_ready(platform.NAMESPACE, DEPLOYMENTS)],
         seconds=seconds,
     )
     argo_cd.keep_password(

@@ -26,6 +26,13 @@ from operations import conditions, gate, objects
 from operations.condition import Condition
 from operations.run import Run, ask_all, once, refuse
 
+# Of Flux's install.yaml. The owner may add others to its namespace, such as a web interface.
+CONTROLLERS = tuple(
+    f"{name}-controller"
+    for name in ("source", "kustomize", "helm", "notification",
+                 "image-reflector", "image-automation")
+)  # fmt: skip
+
 
 @once
 def check(run: Run) -> None:
@@ -106,7 +113,7 @@ def install(run: Run) -> None:
     gate.pass_gate(
         name="Platform: health check",
         gate="platform",
-        conditions=[conditions.add_ons_ready(NAME)],
+        conditions=[conditions.add_ons_ready(NAME, CONTROLLERS)],
         seconds=seconds,
     )
     if declared.repository and declared.deploy_key:

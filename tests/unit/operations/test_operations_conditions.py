@@ -141,6 +141,14 @@ def test_only_pods_that_were_not_replaced_hold_the_deploy_up(
     assert said in found
 
 
+@pytest.mark.parametrize("name", ["nvidia-device-plugin", "cilium-exporter", "my-coredns"])
+def test_the_owners_unready_software_holds_no_deploy_up(sandbox: Sandbox, name: str) -> None:
+    machine = sandbox.machine("x1")
+    machine.program("kubectl", f"#!/bin/sh\nprintf 'coredns \\n{name} 2\\n'\n")
+    assert not gate_output(machine, conditions.system_pods())
+    assert name in gate_output(machine, conditions.add_ons_ready("kube-system"))
+
+
 def test_without_system_pods_the_condition_is_not_met(sandbox: Sandbox) -> None:
     machine = sandbox.machine("x1")
     machine.program("kubectl", "#!/bin/sh\necho 'No resources found' >&2\n")
