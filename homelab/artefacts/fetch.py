@@ -10,6 +10,7 @@ import hashlib
 import http.client
 import os
 import socket
+import ssl
 import tempfile
 import threading
 import time
@@ -32,6 +33,7 @@ AGENT = "x99-homelab"
 FIX = "run the same command again"
 TEMPORARY = (urllib.error.URLError, ConnectionError, TimeoutError, http.client.HTTPException)
 UNREACHABLE = (errno.ENETDOWN, errno.ENETUNREACH, errno.EHOSTUNREACH)  # e.g. no link
+NOT_YET_VALID, EXPIRED = 9, 10  # X509_V_ERR_CERT_… of OpenSSL's x509_vfy.h
 T = TypeVar("T")
 OnBytes = Callable[[int], None]
 _thread = threading.local()
@@ -113,6 +115,8 @@ def retry(what: str, attempt: Callable[[], T], pauses: tuple[float, ...] = PAUSE
             temporary = isinstance(error, TEMPORARY) or error.errno in UNREACHABLE
             reason = error.reason if isinstance(error, urllib.error.URLError) else error
             why = str(reason) or type(reason).__name__
+            if isinstance(reason, ssl.SSLCertVerificationError):
+                raise kind(f"can't fetch {what}", why, _fix_for_certificate(reason)) from None
             if isinstance(reason, TimeoutError):
                 why = f"no data for {TIMEOUT:g} s"
             if isinstance(reason, socket.gaierror):
@@ -125,6 +129,24 @@ def retry(what: str, attempt: Callable[[], T], pauses: tuple[float, ...] = PAUSE
             raise kind(f"can't fetch {what}", f"{why}, after {waited:.0f} s", FIX)
         _wait(pause)
     raise AssertionError("not reached")
+
+
+def _fix_for_certificate(error: ssl.SSLCertVerificationError) -> str:
+    """Return the advice for a certificate that can't be verified. Trying again never helps."""
+    if error.verify_code in (NOT_YET_VALID, EXPIRED):
+        return f"check this workstation's clock, which says {time.strftime('%Y-%m-%d %H:%M')}"
+    paths = ssl.get_default_verify_paths()
+    if paths.cafile or (paths.capath and any(Path(paths.capath).iterdir())):
+        return (
+            "if the server or a proxy has a CA of its own, add it to this workstation's CA "
+            "certificates, or name a file with all of them in SSL_CERT_FILE"
+        )
+    if named := [name for name in ("SSL_CERT_FILE", "SSL_CERT_DIR") if name in os.environ]:
+        return f"this workstation's Python finds no CA certificates: unset {' '.join(named)}"
+    return (
+        "this workstation's Python has no CA certificates: install the package ca-certificates, or "
+        'on macOS, run "Install Certificates.command" in Python\'s folder of Applications'
+    )
 
 
 @contextmanager

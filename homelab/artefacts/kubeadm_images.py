@@ -20,17 +20,19 @@ SOURCE = (
 def parse_source(text: str, version: str) -> dict[str, str]:
     """Name -> tag, from the file SOURCE of this version. ValueError if it has another form."""
 
-    def find(name: str, before: str = "") -> str:
-        if found := re.search(rf'(?m)^\s*{name}\s*=\s*{before}"([\w.-]+)"', text):
+    def find(name: str) -> str:
+        if found := re.search(rf'(?m)^\s*{name}\s*=\s*"([\w.-]+)"', text):
             return found[1]
         raise ValueError(f"no {name}")
 
-    # as GetEtcdImageTag in cmd/kubeadm/app/images/images.go
-    of_minor = rf"map\[uint8\]string\{{[^}}]*?\b{version.split('.')[1]}:\s*"
+    # As GetEtcdImageTag in cmd/kubeadm/app/images/images.go. Kubernetes 1.35 computes the keys of
+    # this map, and DefaultEtcdVersion is its entry for the release itself.
+    entries = r"(?m)^\s*SupportedEtcdVersion\s*=\s*map\[uint8\]string\{[^}]*?"
+    listed = re.search(rf'{entries}\b{version.split(".")[1]}:\s*"([\w.-]+)"', text)
     return {
         f"{REGISTRY}/coredns/coredns": find("CoreDNSVersion"),
         f"{REGISTRY}/pause": find("PauseVersion"),
-        f"{REGISTRY}/etcd": find("SupportedEtcdVersion", of_minor),
+        f"{REGISTRY}/etcd": listed[1] if listed else find("DefaultEtcdVersion"),
     }
 
 

@@ -11,11 +11,12 @@ from typing import Any
 
 import pytest
 
+from homelab.artefacts import kubeadm_images
 from homelab.site import load_site
 from homelab_tools.lab.paths import REPO
 from homelab_tools.relock import main
 from tests.unit.artefacts.mirror import Mirror, serving
-from tests.unit.artefacts.upstream import CHARTS, CONSTANTS, ETCD, Upstream, sha256
+from tests.unit.artefacts.upstream import CHARTS, CONSTANTS, ETCD, GO, Upstream, sha256
 
 KUBEADM = "dl.k8s.io/release/v1.36.8/bin/linux/amd64/kubeadm"
 GITHUB = "api.github.com/repos/etcd-io/etcd/releases"
@@ -254,6 +255,11 @@ def test_etcd_tags_with_a_v(rack, upstream, kubeadms, tags):
     upstream.etcd(*tags, "v3.6.14", "v3.6.15-arm64", "v3.6.16-rc.0", "v3.7.0")
     assert rack.run() == 0
     assert rack.written["images"]["registry.k8s.io/etcd"] == "v3.6.14"
+
+
+def test_kubernetes_1_35_computes_the_keys_of_its_etcd_versions():
+    text = GO.format(key="uint8(skew(0).Minor())", etcd="3.6.6-0", coredns="v1", pause="3")
+    assert kubeadm_images.parse_source(text, "1.35.4")["registry.k8s.io/etcd"] == "3.6.6-0"
 
 
 def test_a_kubernetes_with_etcd_3_5(rack, upstream):

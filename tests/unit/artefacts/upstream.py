@@ -21,6 +21,7 @@ CONSTANTS = (
 )
 GO = """const (
 \tMinExternalEtcdVersion = "3.5.24-0"
+\tDefaultEtcdVersion = "{etcd}"
 \t// CoreDNSVersion = "v0"
 \tCoreDNSVersion = "{coredns}"
 \tPauseVersion = "{pause}"
@@ -28,7 +29,7 @@ GO = """const (
 var (
 \tSupportedEtcdVersion = map[uint8]string{{
 \t\t31: "3.5.24-0",
-\t\t{minor}: "{etcd}",
+\t\t{key}: "{etcd}",
 \t}}
 )
 """
@@ -104,7 +105,9 @@ class Upstream:
     def constants(
         self, version: str, etcd: str = "3.6.8-0", coredns: str = "v1.14.2", pause: str = "3.10.2"
     ) -> None:
-        text = GO.format(minor=version.split(".")[1], etcd=etcd, coredns=coredns, pause=pause)
+        minor = version.split(".")[1]
+        key = "uint8(getSkewedKubernetesVersion(0).Minor())" if minor == "35" else minor
+        text = GO.format(key=key, etcd=etcd, coredns=coredns, pause=pause)
         self.put(CONSTANTS.format(version), text)
 
     def release(self, repository: str, version: str, file: str = "", **other: object) -> None:
