@@ -24,6 +24,7 @@ class Plug(ThreadingHTTPServer):
         self.dead = self.stuck = self.keeps_timer = False
         self.refusals = []  # the statuses of a Shelly's next answers
         self.changes, self.back_s, self._timer = [], 0, None
+        self.words = ("OFF", "ON")  # Tasmota's StateText1 and StateText2
         self.delays = []  # of Tasmota's backlog, in seconds
         if pem:
             tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -103,7 +104,7 @@ class _Handler(BaseHTTPRequestHandler):
             return 200, {"Command": "Unknown"}
         if found[1]:
             plug.turn(found[1] == "on", sum(plug.delays))  # the backlog goes on
-        return 200, {"POWER": "ON" if plug.on else "OFF"}
+        return 200, {"POWER": plug.words[plug.on]}
 
     def shelly(self, plug, path, query):
         if plug.refusals:

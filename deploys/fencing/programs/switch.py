@@ -31,6 +31,9 @@ THROTTLE_S = 2.5
 # are not checked: https://shelly-api-docs.shelly.cloud/gen2/General/CustomHTTPSCertificates
 HTTPS = 443
 AGENT_S = 20
+# Some BMCs ignore the request for their cipher suites, and ipmitool then waits for 14 s in each
+# call: https://github.com/ipmitool/ipmitool/issues/199
+CIPHER = 'if it is reachable, name its cipher suite: options={"cipher": "3"}, or "17" if it is new'
 AGENTS = "/usr/sbin"
 # fence_ipmilan would give the password to ipmitool as an argument, which `ps` shows. With -E,
 # ipmitool(1) takes it from the environment instead of the agent's empty -P.
@@ -64,6 +67,10 @@ class Switch:
             said = self._tasmota(self._relay())
             # A device with one relay leaves its number out.
             state = said.get(self._relay().upper(), said.get("POWER") if self._first() else None)
+            # Other words are not guessed, because some owners swap them.
+            if isinstance(state, str) and state not in ("ON", "OFF"):
+                fix = "in its console, enter: Backlog StateText1 OFF; StateText2 ON"
+                raise self._failure(f"has its own words for on and off; {fix}")
             state = {"ON": True, "OFF": False}.get(str(state))
         elif self.agent == "shelly":
             state = self._get(f"/relay/{self.plug or 0}").get("ison")
@@ -230,7 +237,9 @@ class Switch:
                     out, errors = agent.communicate("".join(lines), AGENT_S)
                 except subprocess.TimeoutExpired:
                     os.killpg(agent.pid, signal.SIGKILL)  # its helpers must not switch later
-                    raise self._failure(f"does not answer within {AGENT_S} s") from None
+                    is_slow = self.agent == "fence_ipmilan" and "cipher" not in self.options
+                    fix = f"; {CIPHER}" if is_slow else ""
+                    raise self._failure(f"does not answer within {AGENT_S} s{fix}") from None
         if agent.returncode and out.strip() != "Status: OFF":
             errors = errors.replace(self.password, "…") if self.password else errors
             raise self._failure(f"fails: {' '.join(errors.split())[:300]}")

@@ -53,6 +53,24 @@ def test_a_shelly_that_keeps_its_timer_is_noticed():
             switch.keep_off()
 
 
+def test_a_tasmota_with_its_own_words_is_not_guessed():
+    with Plug("tasmota") as plug:
+        plug.words = ("0", "1")
+        with pytest.raises(Failure, match="Backlog StateText1 OFF; StateText2 ON"):
+            Switch("tasmota", "127.0.0.1", plug.port).is_on()
+
+
+@pytest.mark.parametrize("options", [{}, {"cipher": "3"}])
+def test_a_slow_bmc_is_told_to_name_its_cipher(options, tmp_path, monkeypatch):
+    (agent := tmp_path / "fence_ipmilan").write_text("#!/bin/sh\nsleep 30\n")
+    agent.chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    monkeypatch.setattr("deploys.fencing.programs.switch.AGENT_S", 0.1)
+    with pytest.raises(Failure, match="does not answer within") as raised:
+        Switch("fence_ipmilan", "127.0.0.1", options=options).is_on()
+    assert ('options={"cipher": "3"}' in str(raised.value)) == (not options)
+
+
 def test_no_doubtful_answer_counts_as_off(pair, monkeypatch):
     plug, switch = pair
     monkeypatch.setattr("time.sleep", bool)
