@@ -118,6 +118,19 @@ def size(view: View) -> Iterator[Problem]:
                            f"A control plane needs {MEMORY_KIB // 1024} MiB.")
 
 
+def processor(view: View) -> Iterator[Problem]:
+    """Warn of a processor without x86-64-v2, which images that are based on RHEL 9 need:
+    https://github.com/projectcalico/calico/issues/11352"""
+    if not view.survey.cpu_lacks or not derived.is_node(view.machine):
+        return
+    needs = "Calico and many other" if view.site.kubernetes.cni == "calico" else "Many"
+    fix = f"{needs} images don't start on it."
+    if view.survey.is_vm:
+        fix += " In the hypervisor, give it the processor type host or x86-64-v2."
+    yield view.problem("processor", f"it lacks x86-64-v2 ({', '.join(view.survey.cpu_lacks)})",
+                       fix, fatal=False)
+
+
 def disk_space(view: View) -> Iterator[Problem]:
     cri_o = view.site.kubernetes.runtime == "cri-o"
     images = "/var/lib/containers" if cri_o else "/var/lib/containerd"
@@ -211,7 +224,7 @@ CONDITIONS: tuple[Condition, ...] = (
     privileges, debian, cgroups, size, disk_space, disk_speed, swap, shared_kernel, identity, clock,
     own_address, nics, listeners, cluster, runtime, encryption, changes, pod_network, cilium_device,
     kubernetes, apis, etcd, virtual_ip, cilium_kernel, firewalls, rivals, services, next_boot,
-    name_servers, other_networks, package_database, package_sources, virtual_machines,
+    name_servers, other_networks, package_database, package_sources, virtual_machines, processor,
     virtual_ports,
 )  # fmt: skip
 

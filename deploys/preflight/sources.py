@@ -61,8 +61,8 @@ def package_sources(view: View) -> Iterator[Problem]:
         yield view.problem("package sources", apt["update"].rstrip("."),
                            "Correct that, until apt-get update works.")
     error = apt.get("install", "")
-    if name := _unknown_own_package(view, codename):
-        yield view.problem("host.packages", f"no source of this machine has {name}",
+    if names := _unknown_own_packages(view, codename):
+        yield view.problem("host.packages", f"no source of this machine has {', '.join(names)}",
                            f"Correct the name for Debian {view.survey.os_version}, or add its "
                            "source first. Firmware needs the component non-free-firmware.")
     elif NOT_FOUND.search(error) or ("listed" in apt and not view.survey.sources):
@@ -77,14 +77,14 @@ def package_sources(view: View) -> Iterator[Problem]:
                            f"This shows why: apt-get install --simulate {missing}")
 
 
-def _unknown_own_package(view: View, codename: str) -> str:
-    """The one of the inventory that apt does not find, although it has Debian's lists."""
+def _unknown_own_packages(view: View, codename: str) -> list[str]:
+    """Return those of the inventory that apt does not find, although it has Debian's lists."""
     error = view.survey.apt.get("install", "")
     if not NOT_FOUND.search(error) or codename not in view.survey.source_releases.values():
-        return ""
-    words = error.replace("'", " ").split()
+        return []
+    words = error.replace("'", " ").split() + view.survey.apt.get("unknown", "").split()
     own = host_settings.of_machine(view.site, view.machine).packages
-    return next((name for name in own if name in words), "")
+    return [name for name in own if name in words]
 
 
 def _offline(view: View) -> Problem | None:

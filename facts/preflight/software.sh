@@ -67,6 +67,7 @@ other_software() {
 		break
 	done
 	virtual_machines
+	processor
 }
 
 # The kernel is only asked; no packet is sent.
@@ -84,6 +85,14 @@ virtual_machines() {
 	! grep -qsE '^flags.* hypervisor( |$)' /proc/cpuinfo || echo '@is-vm'
 	for file in /dev/kvm /dev/vhost-net /dev/net/tun; do
 		[ -c "$file" ] || echo "@vms-lack $file"
+	done
+}
+
+# The flags of x86-64-v2 that the processor lacks: https://gitlab.com/x86-psABIs/x86-64-ABI
+processor() {
+	flags=$(grep -sm1 '^flags' /proc/cpuinfo) || return 0
+	for flag in cx16 lahf_lm popcnt pni sse4_1 sse4_2 ssse3; do
+		case "$flags " in *" $flag "*) ;; *) echo "@cpu-lacks $flag" ;; esac
 	done
 }
 

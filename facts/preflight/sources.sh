@@ -70,6 +70,8 @@ try_install() {
 	124) echo '@apt slow yes' ;;
 	*) echo "@apt install $(first_error "$said")" ;;
 	esac
+	echo "$said" | sed -n "s/^E: Unable to locate package //p; s/^E: Package '\(.*\)' has no inst.*/\1/p" |
+		paste -sd' ' | sed -n 's/^./@apt unknown &/p'
 	# Inst socat (1.7.4.4-2 Debian:12.11/stable [amd64])
 	! echo "$said" | grep -E '^Inst .* Debian(-Security)?:' | grep -qvE "[a-z]:${VERSION_ID:-0}[./-]" ||
 		echo '@apt mixes yes'

@@ -182,6 +182,7 @@ class Survey:
     no_speed: list[str] = field(default_factory=list)  # ports that have a link, but no speed
     dns_routes: dict[str, str] = field(default_factory=dict)  # name server -> interface
     bridges: list[str] = field(default_factory=list)  # also those of Open vSwitch
+    cpu_lacks: list[str] = field(default_factory=list)  # flags of x86-64-v2
 
     @property
     def ahead(self) -> tuple[float, float] | None:
@@ -289,6 +290,8 @@ def _set_field(survey: Survey, tag: str, rest: str) -> None:
             getattr(survey, tag[1:].replace("-", "_"))[words[0]] = " ".join(words[1:])
         case "@is-vm":
             survey.is_vm = True
+        case "@cpu-lacks":
+            survey.cpu_lacks.append(rest)
         case "@no-speed":
             survey.no_speed.append(rest)
         case "@dns-routes":

@@ -89,6 +89,13 @@ def test_a_misspelt_package_of_the_inventory_is_not_blamed_on_the_sources(patien
     assert problem.value.endswith(" tee")
 
 
+def test_each_misspelt_package_is_named(patient):
+    names = ("nfs-comon", "open-iscs", "tee")
+    patient.site, patient.needs = patient.site.replace(host=Host(packages=names)), names
+    (problem,) = patient.problems()
+    assert problem.value.endswith(" nfs-comon, open-iscs, tee")
+
+
 def test_only_the_broken_stanza_is_switched_off(patient, machine):
     good = "Types: deb\nURIs: http://mirror.test/debian\nSuites: bookworm\nComponents: main\n"
     bad = good.replace("/debian", "/gone") + "Enabled: yes\n"
