@@ -185,4 +185,8 @@ LEFT = {
     "deploys.kubeadm.steps.leave": {"this_plan": "deploys.released:plan_of_reset"},
     "deploys.upgrade.operations.upgrade": {"pull_images": "operations.artefacts"},
     "deploys.upgrade.steps": {"pull_images": "deploys.runtime.steps"},
+    "homelab.own_files": {"extend_packages": "homelab.site.own_modules"},
+    "homelab_tools.screens.interruptions": dict.fromkeys(
+        ("TURNS", "CONTROL_PLANE", "OF_MEMBERS", "LASTING"), "homelab_tools.screens.released"
+    ),
 }

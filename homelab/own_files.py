@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import ast
 import os
-import sys
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
@@ -16,23 +15,15 @@ from homelab import installation
 from homelab.old_names import DISSOLVED, MOVED
 from homelab.site.fault import Fault
 from homelab.site.model import Site
+from homelab.site.own_modules import PACKAGES
 from homelab.site.rules.rule import closest_name
 from homelab.site.text_file import SAVE_AS_UTF8
 
-PACKAGES = ("deploys", "facts", "operations")  # the owner's folders of these names extend ours
 OF_PYINFRA = ("files", "group_data", "templates")
 
 
 def folder_of(inventory: Path | str) -> Path:
     return Path(inventory).resolve().parent
-
-
-def extend_packages(folder: Path) -> None:
-    """Let Python find the owner's modules, after the toolkit's and the installed ones."""
-    places = {folder / name: vars(sys.modules[name])["__path__"] for name in PACKAGES}
-    for place, searched in (places | {folder: sys.path}).items():
-        if str(place) not in searched:
-            searched.append(str(place))
 
 
 def is_own(file: str, folder: Path) -> bool:

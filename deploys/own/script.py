@@ -16,6 +16,7 @@ from pyinfra import host, state
 from pyinfra.api.exceptions import DeployError
 
 from homelab import own_files
+from homelab.site.own_modules import extend_packages
 from operations import pending
 from operations.pyinfra_inside import own_steps
 from operations.pyinfra_inside.own_steps import Commands
@@ -57,7 +58,7 @@ class Script:
 
     def plan(self) -> None:
         """Add the file's steps to the host's, and run none. Raises ScriptError."""
-        own_files.extend_packages(self.folder)
+        extend_packages(self.folder)
         state.cwd = str(self.folder)  # for `src=`; the toolkit's own steps have no relative paths
         first, token = len(host.op_hash_order), pending.receiver.set(self._receive)
         try:

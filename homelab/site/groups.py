@@ -21,6 +21,7 @@ from homelab.site.inventory import names_with_role
 from homelab.site.load import bound_names, loading, tidy
 from homelab.site.lock import require_lock, with_lock
 from homelab.site.model import Machine, Role, Site
+from homelab.site.own_modules import extend_packages
 from homelab.site.peers import with_peers
 from homelab.site.rules.rule import suggest_name
 from homelab.site.spellings import choice
@@ -66,6 +67,7 @@ def bind(site: Site, file: str) -> dict[Role, list[Host]]:
     except SiteError as error:
         print_faults(error)
         raise SystemExit(2) from None
+    extend_packages(Path(file).resolve().parent)  # also for a file that pyinfra runs alone
     found = {machine.name: _host(site, machine, file) for machine in site.machines}
     return {
         "control_plane": [found[m.name] for m in derived.control_planes(site)],

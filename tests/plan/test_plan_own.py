@@ -175,6 +175,15 @@ if host.name == "w1":
     assert [*owner.top.glob(f"machines/*{FOLDER}/*")] == []
 
 
+def test_a_file_that_pyinfra_runs_by_itself_imports_the_owners_modules(owner):
+    text = f"{IMPORTS}from operations import mine\nserver.shell('true', name=mine.NAME)\n"
+    owner.write({"operations/mine.py": "NAME = 'my step'", "tuning.py": text})
+    file = os.path.relpath(owner.site.parent / "tuning", REPO / "deploys")
+    ran = pyinfra(owner.top, owner.site, owner.answers, *plans.DRY, deploy=file)
+    assert ran.code == 0, ran.err
+    assert [entry["names"] for entry in ran.plan] == [["my step"]]
+
+
 def test_kubelet_is_restarted_only_on_nodes_that_have_joined(owner):
     text = f"""{IMPORTS}from operations import guarded
 guarded.restart("kubelet.service", after=server.shell("true"))
