@@ -26,7 +26,7 @@ from homelab.artefacts.errors import ArtefactError
 from homelab.artefacts.manifest import EMPTY
 from homelab.documents.text import dump_yaml, merge_tables
 from homelab.hints import hint, page, reword, use_inventory
-from homelab.site import Fault, Machine, Site, SiteError, derived, gitops, vpn, wake_on_lan
+from homelab.site import Fault, Machine, Site, SiteError, derived, doubts, gitops, vpn, wake_on_lan
 from homelab.site.early import print_faults
 from homelab.site.fault import without_secrets
 from homelab.site.inventory import load_inventory
@@ -131,8 +131,8 @@ def conclusion(site: Site, file: str) -> tuple[str, str]:
             f" Warning: Ceph gets no disk of {names} unless its pods tolerate the taints there."
         )
     unused = unused_parts(read_text(file)) if Path(file).is_file() else ()
-    of_network = (*vpn.warnings(site), *wake_on_lan.warnings(site))
-    for text in (*unused, *of_network, *weaknesses(site), *map(reword, _of_restic_env(site))):
+    doubtful = (*vpn.warnings(site), *wake_on_lan.warnings(site), *doubts.warnings(site))
+    for text in (*unused, *doubtful, *weaknesses(site), *map(reword, _of_restic_env(site))):
         valid += f" Warning: {text}."
     if problem := versions.too_old(site.kubernetes.version):
         verdict = f"{valid} This version {problem}: {versions.UPGRADE}. Then:"

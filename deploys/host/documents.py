@@ -9,7 +9,7 @@ from homelab import paths
 from homelab.documents.document import Document, Layer
 from homelab.documents.text import header
 from homelab.documents.traits import Traits
-from homelab.site import derived
+from homelab.site import derived, host_owners, host_settings
 from homelab.site.model import Machine, Site
 
 SYSCTL_CONF = "/etc/sysctl.d/90-homelab.conf"
@@ -121,11 +121,11 @@ def sysctls(site: Site, machine: Machine, traits: Traits) -> dict[str, str]:
     }
     if traits.container:
         return values
+    own = host_settings.of_machine(site, machine).sysctls
     return values | {
         "net.bridge.bridge-nf-call-iptables": "1",  # for Services between pods of one bridge
         "net.bridge.bridge-nf-call-ip6tables": "1",
-        "fs.inotify.max_user_instances": "8192",  # for programs that watch logs and configurations
-        "fs.inotify.max_user_watches": "524288",
+        **{name: own.get(name, str(least)) for name, least in host_owners.LIMITS.items()},
         # kubelet would set these three by itself (protectKernelDefaults)
         "vm.overcommit_memory": "1",
         "kernel.panic": "10",

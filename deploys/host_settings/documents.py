@@ -11,7 +11,7 @@ from homelab import shell
 from homelab.documents.document import Document, Layer
 from homelab.documents.text import header
 from homelab.documents.traits import Traits
-from homelab.site import host_settings
+from homelab.site import host_owners, host_settings
 from homelab.site.host import Host
 from homelab.site.model import Machine, Site
 from operations.step import step_script
@@ -26,9 +26,15 @@ PROGRAMS = "deploys/host_settings/programs"
 
 
 def applicable(site: Site, machine: Machine, traits: Traits) -> Host:
-    """A container gets no sysctls and modules, because its kernel is another machine's."""
+    """Return what this layer sets. The limits that the cluster needs are in the cluster's own file.
+
+    A container gets no sysctls and modules, because its kernel is another machine's.
+    """
     host = host_settings.of_machine(site, machine)
-    return host.replace(sysctls={}, modules=()) if traits.container else host
+    if traits.container:
+        return host.replace(sysctls={}, modules=())
+    others = {name: value for name, value in host.sysctls.items() if name not in host_owners.LIMITS}
+    return host.replace(sysctls=others)
 
 
 def layer(site: Site, host: Host) -> Layer | None:

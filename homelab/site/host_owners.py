@@ -24,6 +24,8 @@ PACKAGES = {
     "connman network-manager": "it would take over the machine's interfaces",
 }  # fmt: skip
 
+# The deploy raises these, for programs that watch logs and configurations. A Host may go higher.
+LIMITS = {"fs.inotify.max_user_instances": 8192, "fs.inotify.max_user_watches": 524288}
 SYSCTLS = {
     "net.ipv4.ip_forward net.ipv4.conf.*.forwarding": "nodes must forward the packets of pods",
     "net.ipv4.ip_nonlocal_bind": "programs must be able to bind the VIP on every machine",
@@ -34,8 +36,6 @@ SYSCTLS = {
     "net.bridge.bridge-nf-call-ip*tables": "Services between pods of one bridge need it",
     "net.ipv4.ip_local_port_range":
         "the node ports and drift's list of open ports rely on the default range",
-    "fs.inotify.max_user_instances": "the deploy already raises it to 8192",
-    "fs.inotify.max_user_watches": "the deploy already raises it to 524288",
     # setupKernelTunables in Kubernetes' pkg/kubelet/cm/container_manager_linux.go
     "vm.overcommit_memory vm.panic_on_oom kernel.panic kernel.panic_on_oops "
     "kernel.keys.root_maxkeys kernel.keys.root_maxbytes": "kubelet needs its own value",

@@ -11,6 +11,7 @@ import unicodedata
 from collections.abc import Callable
 from contextlib import suppress
 from ipaddress import IPv4Interface, IPv4Network
+from pathlib import PurePath
 from typing import Any
 
 from homelab.site import derived
@@ -67,6 +68,8 @@ def _value(value: Any, name: str, hint: Any, subnet: IPv4Network | None) -> Any:
             new = tuple(dict.fromkeys(new))
     elif isinstance(value, str) and hint is str:
         new = _text(value, name, subnet)
+    elif isinstance(value, PurePath) and hint is str and name in (*PATHS, "deploy_key", "deploys"):
+        new = str(value)
     elif isinstance(value, str):
         new = choice(value, hint)
     return value if new is value or new == value else new

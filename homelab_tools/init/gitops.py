@@ -4,24 +4,25 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import re
 import shlex
 import shutil
 import subprocess
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
 import click
 
 from homelab.site import Platform, Site, derived
-from homelab.site.git_remote import Server, ssh_server
+from homelab.site.git_remote import Server, long_form, ssh_server
 from homelab.site.rules import text
 from homelab.site.rules.platform import HOST_KEY, REPOSITORY
 from homelab_tools.init import InitError
 from homelab_tools.init.propose import Proposal
 
 ADDRESSES = Path("gateway/addresses.yaml")
+AGAIN = ". Correct that, and run this again"
 FORMS = "git@github.com:me/rack.git or ssh://git@nas:2222/me/rack.git, or its https URL if public"
 
 
@@ -42,7 +43,38 @@ def declare(url: str, trust: str, asks: bool, has_starter: bool = True) -> Platf
             raise InitError(f"--git needs {program}: sudo apt install {package}")
     if not server or server.is_known_to_argo_cd:
         return Platform(repository=url)
+    _require_port(url, server)
     return Platform(repository=url, host_keys=_host_keys(server, trust, asks))
+
+
+def _require_port(url: str, server: Server) -> None:
+    """Refuse a URL that lacks its server's port. The cluster would ask the sshd on port 22."""
+    if re.match(r"ssh://[^/]*:\d", url):
+        return
+    meant = long_form(url) or url
+    if ssh_server(meant) != server:
+        as_folder = f"ssh://{url.replace(':', '/', 1)}"
+        raise InitError(
+            f"--git: ssh's short form has no port. Write {meant}, or {as_folder} if that number is "
+            "a folder"
+        )
+    config = Path.home() / ".ssh/config"
+    if not config.is_file():
+        return
+    from paramiko import SSHException  # slow to import
+
+    from operations.ssh_config import Settings
+
+    try:
+        login = Settings(config, server.host, url.removeprefix("ssh://").partition("@")[0], None)
+    except SSHException as error:
+        raise InitError(f"--git: ssh can't read its configuration: {error}") from None
+    if (port := int(login["port"])) != server.port:
+        real = url.replace(f"@{server.host}", f"@{login['hostname']}", 1)
+        raise InitError(
+            f"--git: {config} has the port {port} for {server.host}, and the cluster does not read "
+            f"that file. Write {long_form(real, port)}"
+        )
 
 
 def _host_keys(server: Server, trust: str, asks: bool) -> tuple[str, ...]:
@@ -147,12 +179,14 @@ def commit(folder: Path, files: Iterable[Path], message: str) -> bool:
     defaults = {"user.name": "homelab init", "user.email": "homelab@localhost"}
     lacking = [key for key in defaults if not _ask(folder, "config", key)]
     identity = [word for key in lacking for word in ("-c", f"{key}={defaults[key]}")]
-    with suppress(InitError):
+    try:
         _run("git", "-C", folder, "add", "--force", "--", *names)
         if _ask(folder, "diff", "--cached", "--name-only"):
             _run("git", "-C", folder, *identity, "commit", "--quiet", "-m", message)
-        return True
-    return False
+    except InitError as error:
+        click.echo(f"The files are not committed. {str(error).removesuffix(AGAIN)}", err=True)
+        return False
+    return True
 
 
 def push_commands(folder: Path, platform: Platform, is_committed: bool) -> Iterator[str]:
@@ -187,5 +221,6 @@ def _ask(folder: Path, *words: str) -> str:
 def _run(*words: str | Path) -> str:
     done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True)
     if done.returncode:
-        raise InitError(f"{words[0]}: {done.stderr.strip()}. Correct that, and run this again")
+        said = done.stderr.strip() or done.stdout.strip()
+        raise InitError(f"{words[0]}: {said or f'exit code {done.returncode}'}{AGAIN}")
     return done.stdout

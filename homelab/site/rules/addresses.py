@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from ipaddress import IPv4Address
+from ipaddress import IPv4Address, IPv4Network
 from typing import Literal, NamedTuple
 
 from homelab.site.derived import sftp_server
@@ -97,7 +97,24 @@ def address_outside_subnet(site: Site) -> Iterator[Fault]:
         is_near = place.kind in ("subnet", "target")
         if subnet and is_near and place.address and place.address not in subnet:
             problem = f"is outside the node subnet {subnet}"
-            yield Fault(place.path, place.given, problem, _find_fix(site, place))
+            fix = _find_fix(site, place)
+            if _is_in_second_subnet(site, place, subnet):
+                problem += ", and a cluster can't span subnets"
+                free = _find_meant(site, place)
+                there = f'write its address there, like "{free}"' if free else fix
+                fix = f"connect the machine to that subnet, and {there}"
+            yield Fault(place.path, place.given, problem, fix)
+
+
+def _is_in_second_subnet(site: Site, place: Place, subnet: IPv4Network) -> bool:
+    """Return whether a machine may really be there, apart from others, and it is no typo."""
+    own = [one for one in places(site) if one.kind == "subnet" and one.path.startswith("machines")]
+    return (
+        place in own
+        and bool(place.address and place.address.is_private)
+        and any(one.address and one.address in subnet for one in own)
+        and _find_meant(site, place) not in text.swapped_neighbours(place.given)
+    )
 
 
 @rule

@@ -22,6 +22,8 @@ PACKAGE = re.compile(r"[a-z0-9][a-z0-9+.-]*[a-z0-9+]")
 MODULE = re.compile(r"\w[\w-]*", re.ASCII)
 # A slash stands for a dot in an interface's name: sysctl.d(5).
 SYSCTL = re.compile(r"[a-z]+(\.[\w-]+(/[\w-]+)*)+", re.ASCII)
+THOUSANDS = re.compile(r"\d{1,3}([,._])\d{3}(\1\d{3})*")
+LISTS = ("_ports", "cpumask", "_bitmap", "_mask")  # the ends of sysctls whose values have commas
 PATH = re.compile(r"(/(?!\.\.?(/|$))[\w.@+:,-]+)+", re.ASCII)
 MOST_IN_PATH = 200  # a machine saves the replaced file under a name that contains its path
 UNIT = re.compile(r"\w[\w.@:-]{0,200}", re.ASCII)
@@ -63,6 +65,27 @@ def host_sysctl(site: Site) -> Iterator[Fault]:
                 yield Fault(field, shown, f"is refused: {why}", "leave it out")
             elif not re.fullmatch(r"[ -~\t]*[!-~][ -~\t]*", value):
                 yield Fault(field, value, "is no value", "write it as `sysctl -n` prints it")
+            elif fix := _fix_for_number(name, value):
+                yield Fault(field, value, "is no number for the kernel", fix)
+            elif (least := host_owners.LIMITS.get(name)) and not _is_at_least(value, least):
+                problem = f"must be a number from {least}, which the cluster needs"
+                yield Fault(field, value, problem, f'write "{least}" or more, or leave it out')
+
+
+def _fix_for_number(name: str, value: str) -> str:
+    """Return the fix for a number as people write it; "" for any other value."""
+    words = value.split()
+    if not name.endswith(LISTS) and any(map(THOUSANDS.fullmatch, words)):
+        return f'write "{" ".join(re.sub("[,._]", "", word) for word in words)}"'
+    if re.fullmatch(r"\d+ ?[KMG]i?B?", value.strip(), re.IGNORECASE):
+        return "write only digits, without a unit"
+    meant = {"true": 1, "yes": 1, "false": 0, "no": 0}.get(value.strip().lower())
+    return "" if meant is None else f'write "{meant}"'
+
+
+def _is_at_least(value: str, least: int) -> bool:
+    """A leading zero would make it octal, and the kernel takes no more than an int."""
+    return bool(re.fullmatch(r"\s*[1-9]\d{0,9}\s*", value)) and least <= int(value) < 2**31
 
 
 @rule

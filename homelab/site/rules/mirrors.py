@@ -16,7 +16,10 @@ from homelab.site.runtimes import IMAGE_NAME, REGISTRIES, Mirror
 from homelab.site.text_file import TextFileError
 
 FIELD = "kubernetes.mirrors"
-DOCKER_HUB = ("index.docker.io", "registry-1.docker.io", "hub.docker.com")
+DOCKER_HUB = (
+    *("index.docker.io", "registry-1.docker.io", "registry.docker.io", "hub.docker.io"),
+    *("docker.com", "www.docker.com", "hub.docker.com", "registry.hub.docker.com"),
+)
 
 
 @rule
@@ -48,8 +51,11 @@ def mirror_registries(site: Site) -> Iterator[Fault]:
         if not mirror.registries:
             yield Fault(f"{field}.registries", (), "is empty", 'write ("docker.io",), for example')
         for path, name in items(f"{field}.registries", mirror.registries):
-            if name in DOCKER_HUB:
+            bare = name.lower().removesuffix(":443").removesuffix(".")
+            if bare in DOCKER_HUB:
                 yield Fault(path, name, "is not Docker Hub's name in images", 'write "docker.io"')
+            elif bare in REGISTRIES and bare != name:  # the runtimes compare the text
+                yield Fault(path, name, "is not how images name this registry", f'write "{bare}"')
             elif not _is_place(name) or "/" in name or not {".", ":"} & {*name}:
                 fix = 'write what an image has before its first "/", like "ghcr.io"'
                 yield Fault(path, name, "is no name of a registry", fix)

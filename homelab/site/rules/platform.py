@@ -6,14 +6,14 @@ import re
 from collections.abc import Iterator
 
 from homelab.site.fault import Fault
-from homelab.site.git_remote import ssh_server
+from homelab.site.git_remote import long_form, ssh_server
 from homelab.site.gitops import FLUX, tool
 from homelab.site.model import Site
 from homelab.site.rules.rule import items, rule
 
 # A URL, or ssh's short form: https://git-scm.com/docs/git-clone#_git_urls
 REPOSITORY = re.compile(
-    r"(https?|git)://[\w.-]+(:\d+)?/[\w./~+-]+|(ssh://)?\w+@[\w.-]+:?[\w./~+-]+"
+    r"(https?|git)://[\w.-]+(:\d+)?/[\w./~+-]+|(ssh://)?\w[\w.-]*@[\w.-]+:?[\w./~+-]+"
 )
 REVISION = re.compile(
     r"\w[\w./-]*"
@@ -104,8 +104,7 @@ def platform_flux(site: Site) -> Iterator[Fault]:
     server = ssh_server(url)
     schemes = ("http://", "https://", "ssh://") if server else ("http://", "https://")
     if REPOSITORY.fullmatch(url) and not url.startswith(schemes):
-        parts = re.fullmatch(r"(?:ssh://)?(\w+@[\w.-]+)[:/]+(.+)", url)
-        whole = f"ssh://{parts[1]}/{parts[2]}" if parts else "https://git.example.org/a.git"
+        whole = long_form(url) or "https://git.example.org/a.git"
         yield Fault("platform.repository", url, "is no URL that Flux takes", f'write "{whole}"')
     if server and not site.platform.deploy_key:
         fix = 'write the path of a private key, like ".homelab/homelab/deploy-key"'

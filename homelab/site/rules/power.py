@@ -76,8 +76,11 @@ def _fix_for_address(power: PowerSwitch) -> str:
         return "give the switch a fixed IPv4 address, and write that"
     fix = f'write address="{meant}"'
     port = re.search(rf"{re.escape(host)}:(\d{{1,5}})(?:[/?#][^@]*)?$", power.address)
-    if port and int(port[1]) not in (80, 443, AGENTS[power.agent].port):
-        fix += f", ipport={int(port[1])}"
+    number = int(port[1]) if port else 443 if power.address.lower().startswith("https:") else 80
+    # A smart plug gets TLS only on port 443. For other agents, a web port is the BMC's page.
+    usual = (80,) if power.agent in SMART_PLUGS else (80, 443, AGENTS[power.agent].port)
+    if number not in usual:
+        fix += f", ipport={number}"
     if re.search("@|password=", power.address):
         fix += "; a password belongs into a file, which password_file names"
     return fix

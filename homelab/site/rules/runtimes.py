@@ -36,7 +36,8 @@ def runtime_path(site: Site) -> Iterator[Fault]:
             fix = 'write it like "/usr/bin/crun", without arguments'
             yield Fault(f"{field}.path", one.path, "is no absolute path of a program", fix)
         elif "/containerd-shim-" in one.path:  # the deploy sets it as BinaryName of runc's shim
-            fix = 'write a program with the commands of runc, like "/usr/bin/crun"'
+            fix = "gVisor, Kata Containers and other shims are not supported; write a program "
+            fix += 'with the commands of runc, like "/usr/bin/crun"'
             yield Fault(f"{field}.path", one.path, "is a containerd shim, not an OCI runtime", fix)
 
 

@@ -56,6 +56,33 @@ def test_the_same_command_finishes_a_failed_run_with_the_same_key(init, tmp_path
     assert "inventory.py" in git("ls-tree main")
 
 
+@pytest.mark.parametrize(
+    ("url", "more", "meant"),
+    [
+        ("git@nas.home.arpa:me/rack.git", "", "git@nas.home.arpa"),
+        ("ssh://ann.b-c@nas.home.arpa/me/rack.git", "", "ann.b-c@nas.home.arpa"),
+        ("git@nas.home.arpa:me/rack.git", "HostName 192.168.10.4", "git@192.168.10.4"),
+    ],
+)
+def test_a_port_in_sshs_configuration_belongs_into_the_url(init, tmp_path, url, more, meant):
+    (tmp_path / ".ssh").mkdir()
+    (tmp_path / ".ssh/config").write_text(f"Host nas.home.arpa\n  Port 2222\n  {more}\n")
+    done = init("--git", url)
+    assert (done.exit_code, (tmp_path / "rack").exists()) == (1, False)
+    assert f"Write ssh://{meant}:2222/me/rack.git" in done.output
+
+
+def test_a_failed_commit_says_why(init, tmp_path):
+    (tmp_path / "rack").mkdir()
+    git("init -q")
+    (hook := tmp_path / "rack/.git/hooks/pre-commit").write_text("#!/bin/sh\necho not today; false")
+    hook.chmod(0o755)
+    done = init("--git", URL)
+    assert done.exit_code == 0
+    assert "The files are not committed. git: not today\n" in done.output
+    assert "git add . && git commit" in done.output
+
+
 def test_a_repository_with_commits_gets_none_and_a_public_one_no_key(init, tmp_path):
     (tmp_path / "rack").mkdir()
     git("init -q; git -C rack -c user.name=a -c user.email=a@b commit -q --allow-empty -m mine")
@@ -72,6 +99,10 @@ def test_a_repository_with_commits_gets_none_and_a_public_one_no_key(init, tmp_p
         ("https://hunter2@git.example.org/rack.git", "without a password"),
         ("ssh://git:hunter2@nas/rack.git", "without a password"),
         ("git@nas/rack.git", "write the repository's URL"),
+        (
+            "git@nas:2222/me/rack.git",
+            "Write ssh://git@nas:2222/me/rack.git, or ssh://git@nas/2222/",
+        ),
         ("github.com/me/rack", "write the repository's URL"),
         (f"{URL} --no-starter", "Omit one"),
         (f"{URL} --load-balancer-range 192.168.10.200-200", "two free addresses"),

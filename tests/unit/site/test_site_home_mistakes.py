@@ -7,6 +7,7 @@ import pytest
 from rich.console import Console
 
 from deploys.host import documents
+from deploys.host_settings.documents import applicable
 from homelab.documents.traits import Traits
 from homelab.site import (
     Bgp,
@@ -15,6 +16,7 @@ from homelab.site import (
     Mirror,
     OpenPort,
     Platform,
+    PowerSwitch,
     Runtime,
     SiteError,
     check,
@@ -22,13 +24,15 @@ from homelab.site import (
     load_site,
 )
 from homelab.site.rules.meant import value_meant
-from homelab_tools.check import overview
+from homelab.site.spellings import respell
+from homelab_tools.check import conclusion, overview
 from tests.unit.site.example_site import changed, example
 
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI" + "B" * 43
 URL = "ssh://git@github.com/me/home.git"
 FLUX = {"tool": "flux", "repository": URL, "deploy_key": "./key", "host_keys": (KEY,)}
 NAS = {"url": "https://nas.lan", "registries": ("docker.io",)}
+WATCHES = "fs.inotify.max_user_watches"
 NO_IPV6 = {"host.sysctls": {"net.ipv6.conf.all.disable_ipv6": "1"}}
 BGP = {
     "kubernetes.kube_proxy": False,
@@ -47,6 +51,15 @@ def mirror(**values):
 
 def runtime(**values):
     return {"kubernetes.runtimes": (Runtime(**{"name": "crun", "path": "/bin/crun"} | values),)}
+
+
+def sysctl(name, value):
+    return {"host.sysctls": {name: value}}
+
+
+def plug(**values):
+    given = {"agent": "shelly", "address": "192.168.10.9", "power_on": True}
+    return {"machines[0].power": PowerSwitch(**given | values)}
 
 
 def flux(**values):
@@ -87,6 +100,26 @@ def flux(**values):
         ),
         (flux(path="clusters/home/kustomization.yaml"), 'write its folder, "clusters/home"'),
         (flux(path="apps.yml"), 'write its folder, "."'),
+        (flux(repository="git@nas:2222/me/a.git"), 'write "ssh://git@nas:2222/me/a.git"'),
+        (flux(repository="git@github.com:2222/a.git"), 'write "ssh://git@github.com/2222/a.git"'),
+        *(
+            (mirror(registries=(name,)), 'write "docker.io"')
+            for name in ("Docker.io", "docker.io:443", "docker.com", "Index.docker.io:443")
+        ),
+        (mirror(registries=("GHCR.io",)), 'write "ghcr.io"'),
+        (sysctl("vm.max_map_count", "262,144"), 'write "262144"'),
+        (sysctl("net.ipv4.tcp_rmem", "4096 87,380 16.777.216"), 'write "4096 87380 16777216"'),
+        (sysctl("net.core.rmem_max", "16M"), "write only digits, without a unit"),
+        (sysctl("net.ipv4.tcp_sack", "true"), 'write "1"'),
+        (sysctl(WATCHES, "65536"), 'write "524288" or more, or leave it out'),
+        (sysctl(WATCHES, "many"), 'write "524288" or more, or leave it out'),
+        (plug(address="https://192.168.10.9"), 'write address="192.168.10.9", ipport=443'),
+        (plug(address="http://192.168.10.9/"), 'write address="192.168.10.9"'),
+        (
+            {"machines[0].address": "192.168.20.77"},
+            "and a cluster can't span subnets; connect the machine to that subnet, and write its "
+            'address there, like "192.168.10.77"',
+        ),
         (flux(branch="prod"), "write it as revision"),
         ({"platform": Platform(url="https://a.example.org/b.git")}, "write it as repository"),
         (
@@ -106,7 +139,15 @@ def test_a_host_key_without_its_comma_is_one_entry():
 
 
 @pytest.mark.parametrize(
-    "changes", [NO_IPV6, flux(), flux(repository="ssh://git@nas.lan:2222/home.git")]
+    "changes",
+    [
+        NO_IPV6,
+        flux(),
+        flux(repository="ssh://git@nas.lan:2222/home.git"),
+        flux(repository="ssh://ann.b-c@nas.lan/home.git"),
+        mirror(registries=("NAS.lan:443",)),
+        sysctl("net.ipv4.ip_local_reserved_ports", "873,993"),
+    ],
 )
 def test_what_stays_valid(changes):
     assert check(changed(changes), "site.py") == []
@@ -129,9 +170,51 @@ def test_a_certificate_that_cannot_be_read(text, fix, tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize("name", ["fs.inotify.max_user_instances", "fs.inotify.max_user_watches"])
-def test_a_refused_limit_names_the_value_of_the_deploy(name):
-    value = host_owners.of_sysctl(example(), name).split()[-1]
-    assert documents.sysctls(example(), example().machines[0], Traits())[name] == value
+def test_a_higher_limit_replaces_the_deploys_own(name):
+    site = changed(sysctl(name, "1048576"))
+    machine = site.machines[0]
+    assert check(site, "site.py") == []
+    assert documents.sysctls(site, machine, Traits())[name] == "1048576"
+    assert not applicable(site, machine, Traits()).sysctls
+    assert documents.sysctls(example(), machine, Traits())[name] == str(host_owners.LIMITS[name])
+
+
+@pytest.fixture
+def secret(tmp_path):
+    (path := tmp_path / "secret").touch(0o600)
+    return path
+
+
+def test_a_path_is_as_good_as_its_text(secret):
+    secret.write_text("ann:hunter2\n")
+
+    def declared(name):
+        changes = plug(password_file=name) | file(secret_file=name) | mirror(login_file=name)
+        return respell(changed(changes))
+
+    assert declared(secret) == declared(str(secret))
+    assert check(declared(secret), "site.py") == []
+
+
+@pytest.mark.parametrize(("end", "count"), [("\r\n", 0), (" \n", 2)])
+def test_check_warns_of_a_space_behind_a_password(secret, end, count):
+    secret.write_text(f"ann:hunter2{end}")
+    site = changed(plug(password_file=str(secret)) | mirror(login_file=str(secret)))
+    verdict, _ = conclusion(site, "site.py")
+    assert verdict.count("ends with a space") == count
+    assert "hunter2" not in verdict
+
+
+@pytest.mark.parametrize(
+    ("changes", "said"),
+    [
+        (runtime(path="/usr/local/bin/runsc"), "gVisor"),
+        ({"platform": Platform(repository="git@nas:2222/a.git")}, '"ssh://git@nas:2222/a.git"'),
+    ],
+)
+def test_check_warns_of_what_will_not_work(changes, said):
+    assert said in conclusion(changed(changes), "site.py")[0]
+    assert said not in conclusion(example(), "site.py")[0]
 
 
 def summary(changes):

@@ -29,7 +29,7 @@ def file(tmp_path, monkeypatch):
     ("given", "fix"),
     [
         ("http://192.168.10.54/", ADDRESS),
-        ("https://192.168.10.54:443", ADDRESS),
+        ("https://192.168.10.54:443", f"{ADDRESS}, ipport=443"),
         ("192.168.10.054", ADDRESS),
         ("192.168.10.54:8080", f"{ADDRESS}, ipport=8080"),
         ("http://admin:geheim@192.168.10.54:81/relay/0", f"{ADDRESS}, ipport=81{LOGIN}"),

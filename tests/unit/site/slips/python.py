@@ -135,7 +135,7 @@ TYPES: list[Slip] = [
     (
         'name="x99-4",',
         'name="x99-4", ssh_key=Path("/none"),',
-        "write '/none'. Make one with ssh-keygen",
+        "'/none': does not exist; make one with ssh-keygen",
     ),
     ('cni="cilium"', 'cni="bridge"', "remove kube_proxy=False and hubble=True, or"),
 ]
