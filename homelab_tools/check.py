@@ -238,7 +238,9 @@ def _facts(site: Site) -> Iterator[tuple[str, str]]:
     yield "NTP", ", ".join(network.ntp) or (ANYCAST if derived.has_ceph(site) else "Debian's pool")
     yield "pods, Services", ", ".join((*derived.pod_ranges(site), network.service_cidr))
     announced = ", by BGP" if network.bgp else ""
-    yield "LoadBalancers", (network.load_balancer_range or "get no address") + announced
+    ranges = [network.load_balancer_range + announced] if network.load_balancer_range else []
+    ranges += [f"{one} (external)" for one in network.external_ranges]
+    yield "LoadBalancers", ", ".join(ranges) or "get no address"
     admins = ", ".join(network.admin_cidrs)
     yield "VPN, admins", f"{admins}, for SSH and the API" if admins else "none"
     yield "node ports", f"{NODE_PORTS}, reachable only from {_node_port_sources(site)}"

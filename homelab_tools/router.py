@@ -78,12 +78,13 @@ def page(site: Site) -> str:
             f"{_listed(open_to_world(site), {number})}; its firewall drops all else.",
             f"- One forwarded port: outer TCP `{number}` to `{vip}`, port `{number}` (the VIP).",
         ]
-    services = None if site.network.bgp else site.network.load_balancer_range
+    own = None if site.network.bgp else site.network.load_balancer_range
+    services = filter(None, (own, *site.network.external_ranges))
     machines = [f"`{m.address}` ({m.name})" for m in site.machines]
     lines += [
         f"- DHCP: a range without the VIP `{vip}` and without the machines: {', '.join(machines)}"
         + (f", and without the switch `{site.switch.address}`." if site.switch else "."),
-        *([f"- DHCP must also leave out `{services}`, for Services."] if services else []),
+        *(f"- DHCP must also leave out `{one}`, for Services." for one in services),
         "",
         *_bgp_section(site),
         "## Must not exist",

@@ -28,6 +28,7 @@ from homelab.site.ports import (
     addresses,
     forwarded_ports,
     ports,
+    site_port,
 )
 
 RULES = "/etc/nftables.d/homelab.nft"
@@ -39,6 +40,11 @@ CONFIRM = f"{SCRIPT} confirm"
 TRIAL_S = 30
 WATCH_S = 5
 WATCH = "homelab-firewall-watch.service"
+
+# kube-proxy's default masqueradeBit, 14. It marks each connection from outside to a Service with
+# externalTrafficPolicy Cluster: pkg/proxy/iptables/proxier.go, "external traffic handling".
+MASQUERADE_MARK = "0x4000"
+EXTERNAL_LABEL = 100  # any of conntrack's 128 labels; the pod networks use the marks
 
 PEERS: tuple[Source, ...] = ("peers", "peer_pods")
 MATCH = {
@@ -117,7 +123,57 @@ def ruleset(site: Site, machine: Machine) -> str:
 {_node_port_rules(table)}	}}
 """
     accepted = f"{_proxy_rule(site)}{_dhcp_rule(machine)}{_mdns_rules(site, machine)}{allowed}"
-    return _table(site, machine, known, accepted, node_ports + _beside_calico(site))
+    chains = node_ports + _beside_calico(site) + _external_chain(site, machine)
+    published = _external_rules(site) + _host_port_rules(site, machine, table)
+    return _table(site, machine, known, accepted, chains, published)
+
+
+def _external_chain(site: Site, machine: Machine) -> str:
+    """Labels the connections to ``network.external_ranges`` that can't be meant for a hostPort.
+
+    hostPorts exist on all addresses of a machine. MetalLB adds none to it, but kube-vip does. After
+    the translation, nothing tells whether the first destination was such an address.
+    """
+    if not (site.network.external_ranges and derived.is_node(machine)):
+        return ""
+    return f"""
+{_set("external", site.network.external_ranges)}
+	chain external_addresses {{
+		type filter hook prerouting priority mangle; policy accept;
+		ct state new ip daddr @external fib daddr type != local ct label set {EXTERNAL_LABEL}
+	}}
+"""
+
+
+def _external_rules(site: Site) -> str:
+    """Forwards what kube-proxy has translated from an address of ``network.external_ranges``. On
+    an address of the machine, only kube-proxy's mark tells a Service from a hostPort."""
+    if not site.network.external_ranges:
+        return ""
+    return "".join(
+        f"\t\tct status dnat ct original ip daddr @external {proof} accept\n"
+        for proof in (f"ct label {EXTERNAL_LABEL}", f"meta mark and {MASQUERADE_MARK} != 0")
+    )
+
+
+def _host_port_rules(site: Site, machine: Machine, table: list[Port]) -> str:
+    """Forwards the ports that the site opens to a pod with such a hostPort, whose packets miss the
+    input chain. The rules name the machine's addresses, so that ClusterIPs stay closed.
+
+    Without kube-proxy, Cilium handles hostPorts itself (deploys/cilium/documents/cilium.py).
+    """
+    if not site.kubernetes.kube_proxy:
+        return ""
+    vip = [site.api.vip] if machine in derived.balancers(site) else []
+    own = ", ".join((machine.address, *vip, *site.network.external_ranges))
+    return "".join(
+        f"\t\t{_from(source)}ct status dnat ct original ip daddr {{ {own} }} "
+        f"meta l4proto {port.protocol} ct original proto-dst {port.number} accept\n"
+        for port in table
+        if port in map(site_port, site.network.ports)
+        for source in _widest(port)
+        if source not in ("nodes", "pods")  # these reach all pods
+    )
 
 
 def _beside_calico(site: Site) -> str:
@@ -155,11 +211,13 @@ def _table(
     machine: Machine,
     known: Mapping[Source, tuple[str, ...]],
     accepted: str,
-    node_ports: str = "",
+    chains: str = "",
+    published: str = "",
 ) -> str:
     """The text of a table, which replaces the old one in one transaction.
 
-    ``known`` are the address sets; ``accepted`` are rules of the input chain.
+    ``known`` are the address sets; ``accepted`` are rules of the input chain, and ``published``
+    those of a node's forward chain.
     """
     sets = "".join(_set(name, members) for name, members in known.items() if members)
     return (
@@ -168,7 +226,7 @@ def _table(
 table inet homelab
 delete table inet homelab
 table inet homelab {{
-{sets}{node_ports}
+{sets}{chains}
 	chain input {{
 		type filter hook input priority filter; policy drop;
 {_own_refusals_rule(site, machine)}		ct state established,related accept
@@ -177,7 +235,7 @@ table inet homelab {{
 		icmpv6 type {{ {ICMPV6} }} accept
 {QUERIES}{accepted}		counter comment "dropped"
 	}}
-{_forward_chain(site, machine)}}}
+{_forward_chain(site, machine, published)}}}
 """
     )
 
@@ -197,10 +255,13 @@ def _widest(port: Port) -> list[Source]:
     return [source for source in sorted(port.sources) if source != "local"]
 
 
+def _from(source: Source) -> str:
+    return "" if source == "world" else f"ip saddr @{source} "
+
+
 def _rule(port: Port, source: Source) -> str:
-    from_source = "" if source == "world" else f"ip saddr @{source} "
     to_port = MATCH[port.protocol].format(number=port.number)
-    return f'\t\t{from_source}{to_port} accept comment "{port.service}"\n'
+    return f'\t\t{_from(source)}{to_port} accept comment "{port.service}"\n'
 
 
 def _own_refusals_rule(site: Site, machine: Machine) -> str:
@@ -260,9 +321,10 @@ def _node_port_rules(table: list[Port]) -> str:
     )
 
 
-def _forward_chain(site: Site, machine: Machine) -> str:
+def _forward_chain(site: Site, machine: Machine, published: str) -> str:
     """The chain for forwarded packets. Only nodes and pods, also those of a mesh, can reach pods
-    and Services directly; a machine without pods routes nothing.
+    and Services directly; others need a rule in ``published``. A machine without pods routes
+    nothing.
 
     With br_netfilter, the chain also gets the packets between two ports of a bridge, such as those
     of a VM. For these, both interfaces are the bridge.
@@ -277,7 +339,7 @@ def _forward_chain(site: Site, machine: Machine) -> str:
         sources = ("nodes", "pods", *(PEERS if site.peers else ()))
         others = "".join(f"ip saddr != @{source} " for source in sources)
         rule = (
-            "\t\tct state established,related accept\n"
+            f"\t\tct state established,related accept\n{published}"
             # first, because a packet that is routed to another node's pod also stays on the bridge
             f"\t\t{others}ip daddr {{ {inside} }} counter drop\n"
             f"{bridged}\t\tmeta nfproto ipv6 drop\n"

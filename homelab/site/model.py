@@ -154,6 +154,8 @@ class Network(Declared):
     # machines take IPv6 addresses and routes from router advertisements: docs/network/router.md
     ipv6_accept_ra: bool = False
     mdns: bool = False  # nodes accept multicast DNS, for pods with hostNetwork
+    # ranges for MetalLB, kube-vip or externalIPs: docs/network/router.md
+    external_ranges: tuple[str, ...] = ()
 
 
 class Timings(Declared):

@@ -126,9 +126,11 @@ def _used(site: Site) -> Iterator[tuple[str, str, Span]]:
     single = {f"machines[{n}].address": one.address for n, one in enumerate(site.machines)}
     for field, value in (single | {"api.vip": site.api.vip}).items():
         yield field, value, (IPv4Address(value), IPv4Address(value))
-    given = site.network.load_balancer_range or ""
-    if span := text.address_range(given):
-        yield "network.load_balancer_range", given, span
+    ranges = {"load_balancer_range": site.network.load_balancer_range or ""}
+    ranges |= {f"external_ranges[{n}]": one for n, one in enumerate(site.network.external_ranges)}
+    for field, given in ranges.items():
+        if span := text.address_range(given):
+            yield f"network.{field}", given, span
 
 
 def _summary(site: Site) -> Peer:

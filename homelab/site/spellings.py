@@ -147,7 +147,7 @@ BY_FIELD: dict[str, Callable[[str], str]] = {
     "mac": _mac,
     "version": lambda given: re.sub(r"^[vV](?=\d+\.\d+\.\d+$)", "", given),
     "port": lambda given: re.sub(r"/(TCP|UDP)$", lambda found: found[0].lower(), given),
-    **dict.fromkeys(("dhcp_range", "load_balancer_range"), _range),
+    **dict.fromkeys(("dhcp_range", "load_balancer_range", "external_ranges"), _range),
     **dict.fromkeys(
         ("subnet", "pod_cidr", "old_pod_cidr", "service_cidr", "admin_cidrs"), _network
     ),

@@ -19,9 +19,8 @@ def joining(site: Site, proposer: Proposer, found: Sequence[Found], wishes: Wish
     proposer.in_use = frozenset(IPv4Address(machine.address) for machine in site.machines)
     if site.switch:
         proposer.in_use |= {IPv4Address(site.switch.address)}
-    if network.load_balancer_range:
-        services = answers.wish("load_balancer_range", network.load_balancer_range)
-        proposer.in_use |= {*services.each()}
+    for services in filter(None, (network.load_balancer_range, *network.external_ranges)):
+        proposer.in_use |= {*answers.wish("load_balancer_range", services).each()}
     proposer.in_use |= {vip}
     # No note about etcd's disk: the proposer takes the first boxes for control planes.
     proposer.boxes = [replace(box, spinning_disk=False) for box in proposer.boxes]

@@ -36,6 +36,8 @@ def test_without_ingress_all_ports_are_closed() -> None:
 def test_the_page_keeps_dhcp_out_of_the_range_of_services() -> None:
     site = changed({"network.load_balancer_range": "192.168.10.200-192.168.10.239"})
     assert "leave out `192.168.10.200-192.168.10.239`" in router.page(site)
+    site = changed({"network.external_ranges": ("192.168.10.240-192.168.10.249",)})
+    assert "leave out `192.168.10.240-192.168.10.249`" in router.page(site)
 
 
 def test_the_vip_as_dmz_host_needs_no_forwarded_port() -> None:

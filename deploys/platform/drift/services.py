@@ -27,7 +27,7 @@ def cluster_findings(view: View) -> Iterator[Finding]:
         name = f"{service.namespace}/{service.name}"
         declared = owned.in_git(service.namespace, f"Service/{service.name}", service.owner) or (
             service.type == "LoadBalancer"
-            and view.site.network.load_balancer_range
+            and (view.site.network.load_balancer_range or view.site.network.external_ranges)
             and service.namespace not in owned.shared
         )
         own = {MESH_NODE_PORT} if name == MESH and derived.has_peers(view.site) else set()

@@ -1,16 +1,18 @@
-"""Ranges of addresses in the node subnet: the router's for DHCP, and the one for Services."""
+"""Ranges of addresses: the router's for DHCP, and those for Services."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from ipaddress import IPv4Address
 
 from homelab.site.fault import Fault
 from homelab.site.model import Site
 from homelab.site.rules import text
 from homelab.site.rules.addresses import places
-from homelab.site.rules.rule import node_subnet, rule
+from homelab.site.rules.rule import items, node_subnet, rule
 
 FIELDS = ("dhcp_range", "load_balancer_range")
+INSIDE = ("pod_cidr", "old_pod_cidr", "service_cidr")
 ROUTER = "write the range that the router's own page shows"
 
 
@@ -26,6 +28,13 @@ def range_syntax(site: Site) -> Iterator[Fault]:
                 example = f"{block[1]}-{block[-2]}"
             fix = f'write two addresses and a dash, like "{example}"'
             yield Fault(f"network.{field}", given, "is no range of IPv4 addresses", fix)
+    for path, entry in items("network.external_ranges", site.network.external_ranges):
+        if text.address_range(entry) is None:
+            example = text.meant_range(entry) or "192.168.0.200-192.168.0.239"
+            if block := text.network(entry) or text.network(f"{entry}/32"):  # as MetalLB has them
+                example = f"{block[0]}-{block[-1]}"
+            fix = f'write two addresses and a dash, like "{example}"'
+            yield Fault(path, entry, "is no range of IPv4 addresses", fix)
 
 
 @rule
@@ -46,21 +55,43 @@ def range_outside_subnet(site: Site) -> Iterator[Fault]:
 
 @rule
 def range_taken(site: Site) -> Iterator[Fault]:
-    """The range for Services has no address of a machine, the VIP, the router or a server, and none
-    that the router gives to others by DHCP."""
-    given = site.network.load_balancer_range
+    """A range for Services has no address of a machine, the VIP, the router or a server, and none
+    that the router gives to others by DHCP. An external one also has none that the cluster assigns:
+    the firewall would open the ClusterIPs in it."""
+    network = site.network
+    dhcp = "network.dhcp_range, so the router gives these addresses to others"
+    taken = {dhcp: text.address_range(network.dhcp_range or "")}
+    yield from _taken(site, "network.load_balancer_range", network.load_balancer_range, taken)
+    taken["network.load_balancer_range"] = text.address_range(network.load_balancer_range or "")
+    for field in INSIDE:
+        if block := text.network(getattr(network, field) or ""):
+            taken[f"network.{field}"] = block[0], block[-1]
+    for path, given in items("network.external_ranges", network.external_ranges):
+        yield from _taken(site, path, given, taken)
+
+
+def _taken(
+    site: Site,
+    path: str,
+    given: str | None,
+    taken: Mapping[str, tuple[IPv4Address, IPv4Address] | None],
+) -> Iterator[Fault]:
+    """The first of the site's addresses, or else of the ranges ``taken``, that this range meets."""
     if not (found := text.address_range(given or "")):
         return
     first, last = found
-    for place in places(site):
-        if place.address and first <= place.address <= last:
-            problem = f"contains {place.path}, {place.address}"
-            yield Fault("network.load_balancer_range", given, problem, "choose free addresses")
-            return
-    dhcp = text.address_range(site.network.dhcp_range or "")
-    if dhcp and first <= dhcp[1] and dhcp[0] <= last:
-        problem = "overlaps network.dhcp_range, so the router gives these addresses to others"
-        yield Fault("network.load_balancer_range", given, problem, "choose free addresses")
+    problems = [
+        f"contains {place.path}, {place.address}"
+        for place in places(site)
+        if place.address and first <= place.address <= last
+    ]
+    problems += [
+        f"overlaps {name}"
+        for name, ends in taken.items()
+        if ends and first <= ends[1] and ends[0] <= last
+    ]
+    if problems:
+        yield Fault(path, given, problems[0], "choose free addresses")
 
 
 @rule
@@ -86,7 +117,10 @@ def range_needs(site: Site) -> Iterator[Fault]:
         return
     if site.kubernetes.kube_proxy:  # another rule reports kube_proxy=False without Cilium
         problem = "needs Cilium in place of kube-proxy"
-        fix = 'write kubernetes.cni="cilium" and kube_proxy=False, or leave the range out'
+        fix = (
+            'write kubernetes.cni="cilium" and kube_proxy=False, or leave the range out; '
+            f'for MetalLB or kube-vip, write external_ranges=("{given}",) in its place'
+        ) + (", without bgp" if site.network.bgp else "")
         yield Fault("network.load_balancer_range", given, problem, fix)
     if site.network.dhcp_range is None and site.network.bgp is None:
         problem = "may be a part of the router's range for DHCP, which is not declared"

@@ -27,7 +27,7 @@ def item(name, owner, **more):
     return {"metadata": {"name": name, "namespace": "x", "ownerReferences": owners}, **more}
 
 
-def found(from_git, *bindings):
+def found(from_git, *bindings, **ranges):
     running = [item("p", o, spec=ROOT) for o in ("DaemonSet/exporter", "Job/trim-1", "Job/loop")]
     running += [item("p", f"Cluster/{n}", spec={"containers": []}) for n in ("one", "two", "two")]
     jobs = [item("trim-1", "CronJob/trim"), item("loop", "Job/loop")]
@@ -45,9 +45,15 @@ def found(from_git, *bindings):
             output(interference.PATHS, budgets=budgets, kube_system=named("kube-system"))
         ),
     }
-    network = lab().network.replace(load_balancer_range="192.168.0.200-192.168.0.209")
+    ranges = ranges or {"load_balancer_range": "192.168.0.200-192.168.0.209"}
+    network = lab().network.replace(**ranges)
     seen = view({"cp1": facts}, lab().replace(platform=Platform(), network=network))
     return {f.subject[2:] for f in compare(seen) if f.subject.startswith("x/")}
+
+
+def test_an_external_range_declares_load_balancers():
+    assert "web" in found(GIT, external_ranges=())
+    assert "web" not in found(GIT, external_ranges=("192.168.0.200-192.168.0.209",))
 
 
 def test_git_declares_objects_through_their_owners():

@@ -32,6 +32,13 @@ def test_a_new_box_fits_the_site():
     assert "machines[4]" not in notes
 
 
+def test_a_new_box_gets_no_address_of_an_external_range():
+    ranges = {"dhcp_range": "192.168.0.150-192.168.0.199"}
+    ranges["external_ranges"] = ("192.168.0.14-192.168.0.60",)
+    machine, _ = propose((), "192.168.0.150/24", **ranges)
+    assert IPv4Address(machine.address) > IPv4Address("192.168.0.60")
+
+
 def test_what_does_not_fit_is_said():
     machine, notes = propose((), "192.168.0.21/24")
     assert machine.disk is None

@@ -238,6 +238,13 @@ def test_check_shows_the_settings_without_their_values():
     assert "Spegel" in summary({"kubernetes.spegel": True})
 
 
+def test_check_shows_external_ranges_inside_and_outside_of_the_subnet():
+    shown = summary(
+        {"network.external_ranges": ("192.168.10.240-192.168.10.249", "10.9.0.1-10.9.0.9")}
+    )
+    assert "192.168.10.240-192.168.10.249 (external), 10.9.0.1-10.9.0.9 (external)" in shown
+
+
 def test_check_names_the_ports_that_ipv6_exposes():
     ports = {
         "network.ports": (

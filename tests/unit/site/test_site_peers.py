@@ -57,6 +57,10 @@ def test_each_site_opens_its_ports_to_the_other_one(tmp_path):
         ("network=_site.network.replace(service_cidr='10.241.0.0/24')", "overlaps network.service"),
         ("api=_site.api.replace(vrrp_id=1)", "api.vrrp_id: is, in the same subnet, also"),
         ("api=_site.api.replace(vip=_site.api.vip[:-1] + '1')", "api.vip: is also api.vip of"),
+        (
+            "network=_site.network.replace(external_ranges=(f'{_net}.90-{_net}.91',))",
+            "api.vip: overlaps network.external_ranges[0] of west.py",
+        ),
         ("kubernetes=_site.kubernetes.replace(wireguard=True)", "wireguard: differs from"),
         ("mesh=None", "does not name this inventory; add east.py to the peers"),
         ("mesh=Mesh(id='two')", "mesh.peers[0]: has faults"),
