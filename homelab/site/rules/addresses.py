@@ -113,7 +113,7 @@ def _is_in_second_subnet(site: Site, place: Place, subnet: IPv4Network) -> bool:
         place in own
         and bool(place.address and place.address.is_private)
         and any(one.address and one.address in subnet for one in own)
-        and _find_meant(site, place) not in text.swapped_neighbours(place.given)
+        and _find_meant(site, place) not in {*text.swapped_neighbours(place.given)}
     )
 
 
