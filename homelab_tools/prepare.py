@@ -40,9 +40,9 @@ def prepare(machine: Machine) -> str:
 
     code, why = try_sudo()
     if code == NO_LOGIN:
-        if "Permission denied" not in why:
-            return f"no login ({why}). Is it on, and is its address right?"
-        return f"no login ({why}). Copy your key first: {login.typed('ssh-copy-id')}"
+        if (explained := login.explain(why)) != why:
+            return f"no login. {explained}"
+        return f"no login ({why}). Is it on, and is its address right?"
     if code:
         print(f"{machine.name}: setting up sudo for {machine.ssh_user}", flush=True)
         script = shell.script("homelab_tools/prepare.sh", user=machine.ssh_user)

@@ -2,18 +2,17 @@
 
 from __future__ import annotations
 
-import shlex
 import subprocess
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
-from pathlib import Path
 from subprocess import PIPE
 from typing import TypeVar
 
 from homelab.escape import make_visible
-from homelab.site.groups import ANSWER_S, HOST_KEY_POLICY, ssh_address
+from homelab.site.groups import ANSWER_S, ssh_address
 from homelab.site.model import Machine
+from operations.login import Login as Login
 from operations.pyinfra_inside.ssh_client import after_mark, marked
 
 T = TypeVar("T")
@@ -24,36 +23,6 @@ AT_ONCE = 100  # each ssh takes three of the usual 1024 file descriptors
 UNATTENDED = ("-T", "-o", "BatchMode=yes", "-o", "ServerAliveInterval=10")
 # The deploy's key exchange. Debian 12's default, sntrup761, takes most of the CPU time of a login.
 KEY_EXCHANGE = ("-o", "KexAlgorithms=^curve25519-sha256")
-
-
-@dataclass(frozen=True)
-class Login:
-    """What is None comes from ~/.ssh/config."""
-
-    host: str
-    user: str | None = None
-    port: int | None = None
-    key: str | None = None
-    host_key: str = "accept-new"
-
-    def __str__(self) -> str:
-        return f"{self.user}@{self.host}" if self.user else self.host
-
-    def words(self) -> list[str]:
-        """The arguments of ssh and of ssh-copy-id."""
-        words = ["-o", "ConnectTimeout=10", "-o", "RemoteCommand=none"]
-        words += ["-o", f"StrictHostKeyChecking={HOST_KEY_POLICY[self.host_key]}"]
-        if self.host_key == "ignore":
-            words += ["-o", "UserKnownHostsFile=/dev/null"]
-        return [*words, *self._target()]
-
-    def typed(self, program: str) -> str:
-        """The short command for a person."""
-        return shlex.join([program, *self._target()])
-
-    def _target(self) -> list[str]:
-        key = ["-i", str(Path(self.key).expanduser())] if self.key else []
-        return [*key, *(["-p", str(self.port)] if self.port else []), str(self)]
 
 
 def login_of(machine: Machine, answer_s: float = ANSWER_S) -> Login:
@@ -97,6 +66,8 @@ def run(
     errors = _text(done.stderr).partition("\nDisconnected from ")[0]
     why = errors.strip().rpartition("\n")[2] or f"exit code {done.returncode}"
     refused = done.returncode == NO_LOGIN and "Permission denied" in why
+    if done.returncode == NO_LOGIN:
+        why = login.explain(why)
     return Reply(_text(done.stdout), make_visible(why), refused)
 
 

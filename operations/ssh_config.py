@@ -7,9 +7,7 @@ pyinfra's own reader differs from OpenSSH: for ``ProxyJump none`` (pyinfra #1445
 from __future__ import annotations
 
 import atexit
-import getpass
 import os
-import pwd
 import re
 import shlex
 from pathlib import Path
@@ -19,54 +17,25 @@ from gevent import socket, subprocess
 from paramiko import SSHException
 from pyinfra import logger
 
+from homelab.site.ssh_config import Config, ConfigError
 
-class Settings:
-    """What ``file`` says about one login. Raises SSHException with the line that ssh refuses."""
 
-    def __init__(self, file: Path, host: str, user: str | None, port: int | None) -> None:
-        # A file that is shared with a Mac has options such as UseKeychain.
-        self._ssh = ["ssh", "-F", str(file), "-o", "IgnoreUnknown=*"]
-        login = [*(("-l", user) if user else ()), *(("-p", str(port)) if port else ())]
-        done = subprocess.run(
-            [*self._ssh, "-GT", *login, "--", host],
-            stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace",
-        )  # fmt: skip
-        if done.returncode:
-            raise SSHException("; ".join(done.stderr.splitlines()))
-        self._values: dict[str, list[str]] = {}
-        for line in done.stdout.splitlines():
-            name, _, value = line.partition(" ")
-            if value != "none":
-                self._values.setdefault(name, []).append(value)
-        self._tokens = {  # ssh_config(5), TOKENS
-            "%": "%", "d": str(Path.home()), "h": self["hostname"], "i": str(os.getuid()),
-            "l": socket.gethostname(), "L": socket.gethostname().partition(".")[0], "n": host,
-            "p": self["port"], "r": self["user"], "u": getpass.getuser(),
-        }  # fmt: skip
+class Settings(Config):
+    """What ``file``, or with None the user's configuration, says about one login. Raises
+    SSHException with the line that ssh refuses."""
 
-    def __getitem__(self, name: str) -> str:
-        return self._values.get(name, [""])[0]
-
-    def _expand(self, text: str) -> str:
-        return re.sub("%(.)", lambda token: self._tokens.get(token[1], token[0]), text)
-
-    def paths(self, name: str) -> list[str]:
-        """The files of an option, without tokens and variables."""
-        texts = (os.path.expandvars(self._expand(text)) for text in self._values.get(name, ()))
-        return [str(Path(text).expanduser()) for text in texts]
-
-    def files(self, name: str) -> list[str]:
-        """Those files of an option that exist."""
-        return [path for path in self.paths(name) if Path(path).exists()]
-
-    def known_hosts(self) -> tuple[str, ...]:
-        """The files with host keys. New keys go into the first one."""
-        named = self["userknownhostsfile"]  # ssh prints a name with a space without quotes
-        first, *others = re.split(" (?=[/~])", named or os.devnull)
-        others += self["globalknownhostsfile"].split()
-        if first == f"{pwd.getpwuid(os.getuid()).pw_dir}/.ssh/known_hosts":
-            first = "~/.ssh/known_hosts"  # ssh ignores $HOME, but pyinfra does not
-        return (str(Path(first).expanduser()), *(file for file in others if Path(file).exists()))
+    def __init__(
+        self,
+        file: Path | None,
+        host: str,
+        user: str | None,
+        port: int | None,
+        key: str | None = None,
+    ) -> None:
+        try:
+            super().__init__(file, host, user, port, key)
+        except ConfigError as error:
+            raise SSHException(str(error)) from None
 
     def start_proxy(self) -> socket.socket | None:
         """A connection through ProxyJump or ProxyCommand, if there is one."""

@@ -19,8 +19,8 @@ from deploys.provisioning import program
 from deploys.provisioning.programs.install import Job
 from operations import connection
 from operations.contact import POWER
+from operations.login import Login
 from operations.remote import run_script
-from operations.ssh_config import Settings
 from operations.step import step_script
 
 STEP_S = 1800
@@ -84,9 +84,8 @@ def _configure(state: State, host: Host, job: Job, port: int) -> bool:
 
 def pin(job: Job, port: int, key: str) -> None:
     """Replace the host keys of the machine's address, in the file that the deploy reads."""
-    config, file = Path("~/.ssh/config").expanduser(), Path("~/.ssh/known_hosts").expanduser()
-    if config.exists():
-        file = Path(Settings(config, job.address, job.user, port).known_hosts()[0])
+    settings = Login(job.address, job.user, port).settings()
+    file = Path(settings.known_hosts()[0] if settings else "~/.ssh/known_hosts").expanduser()
     # With a key for its first address, the deploy would go there: groups.ssh_address.
     addresses = filter(None, (job.address, job.first_address))
     names = [address if port == 22 else f"[{address}]:{port}" for address in addresses]

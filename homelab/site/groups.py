@@ -10,11 +10,12 @@ import math
 import socket
 import subprocess
 import sys
+from contextlib import suppress
 from functools import cache
 from pathlib import Path
 from typing import Any, get_args
 
-from homelab.site import derived
+from homelab.site import derived, ssh_config
 from homelab.site.early import print_faults
 from homelab.site.fault import SiteError
 from homelab.site.inventory import names_with_role
@@ -33,6 +34,7 @@ TRIES = 3  # after a change of its bond, a machine may be silent for some second
 
 # ssh_host_key -> pyinfra/connectors/sshuserclient/client.py, get_missing_host_key_policy
 HOST_KEY_POLICY = {"known": "yes", "accept-new": "accept-new", "ignore": "no"}
+IGNORE_KEY = ("StrictHostKeyChecking=no", "UserKnownHostsFile=/dev/null")
 
 
 def hosts(site: Site, file: str, role: Role) -> list[Host]:
@@ -85,23 +87,30 @@ def ssh_address(machine: Machine, answer_s: float = ANSWER_S) -> str:
     first = machine.first_address
     if first is None:
         return machine.address
-    for _ in range(TRIES):
-        if _answers(machine.address, machine.ssh_port, answer_s):
-            break
-        if _answers(first, machine.ssh_port, answer_s):
+    config = _config(machine, machine.address)
+    has_proxy = bool(config and config.has_proxy())
+    if has_proxy:
+        if not _reaches_login(machine, answer_s * TRIES, *IGNORE_KEY):
             return first
-    else:
+    elif not _answers_before(machine, first, answer_s):
         return first
-    known = _known_keys(first, machine.ssh_port)
+    known = _known_keys(machine, first)
     if machine.ssh_host_key == "ignore" or not known:
         return machine.address
     # Then the login checks the key. A scan is five connections without a login, and Debian 13
     # shuts a controller out after fifteen: PerSourcePenalties in sshd_config(5).
-    if known & _known_keys(machine.address, machine.ssh_port):
+    if known & _known_keys(machine, machine.address):
         return machine.address
-    limit = f"-T{math.ceil(answer_s * TRIES)}"
-    if known & _host_keys("ssh-keyscan", limit, "-p", str(machine.ssh_port), machine.address):
-        return machine.address
+    if has_proxy:  # ssh-keyscan can't use one
+        files = " ".join(f'"{file}"' for file in _known_files(machine, first))
+        checks = "StrictHostKeyChecking=yes", f"UserKnownHostsFile={files}"
+        alias = f"HostKeyAlias={_known_as(first, machine.ssh_port)}"
+        if _reaches_login(machine, answer_s * TRIES, alias, *checks):
+            return machine.address
+    else:
+        limit = f"-T{math.ceil(answer_s * TRIES)}"
+        if known & _host_keys("ssh-keyscan", limit, "-p", str(machine.ssh_port), machine.address):
+            return machine.address
     print(
         f"{machine.name}: {machine.address} does not have the SSH host key that is known for "
         f"{first}, so this run connects to {first}. If you have reinstalled the machine, run: "
@@ -109,6 +118,38 @@ def ssh_address(machine: Machine, answer_s: float = ANSWER_S) -> str:
         file=sys.stderr,
     )
     return first
+
+
+def _config(machine: Machine, address: str) -> ssh_config.Config | None:
+    """None if ssh is missing or refuses its configuration, which the login then reports."""
+    if ssh_config.is_available():
+        with suppress(ssh_config.ConfigError):
+            return ssh_config.Config(None, address, machine.ssh_user, machine.ssh_port)
+    return None
+
+
+def _reaches_login(machine: Machine, seconds: float, *options: str) -> bool:
+    """Whether ssh gets as far as the login at the declared address. It offers no key there."""
+    options += ("BatchMode=yes", "PreferredAuthentications=none", "ControlPath=none")
+    options += ("RemoteCommand=none", "LogLevel=INFO")
+    login = ["-l", machine.ssh_user, "-p", str(machine.ssh_port), machine.address, "true"]
+    words = ["ssh", *ssh_config.options(), *(f"-o{option}" for option in options), *login]
+    try:
+        done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, timeout=seconds)
+    except subprocess.TimeoutExpired:
+        return False
+    # A jump host that refuses says the same, but then more lines follow.
+    return not done.returncode or b"Permission denied" in done.stderr.strip().rpartition(b"\n")[2]
+
+
+def _answers_before(machine: Machine, first: str, seconds: float) -> bool:
+    """Whether the declared address answers before ``first`` does."""
+    for _ in range(TRIES):
+        if _answers(machine.address, machine.ssh_port, seconds):
+            return True
+        if _answers(first, machine.ssh_port, seconds):
+            break
+    return False
 
 
 def _answers(address: str, port: int, seconds: float) -> bool:
@@ -123,9 +164,14 @@ def _known_as(address: str, port: int) -> str:
     return address if port == 22 else f"[{address}]:{port}"
 
 
-def _known_keys(address: str, port: int) -> set[str]:
-    known_hosts = str(Path("~/.ssh/known_hosts").expanduser())
-    return _host_keys("ssh-keygen", "-F", _known_as(address, port), "-f", known_hosts)
+def _known_files(machine: Machine, address: str) -> tuple[str, ...]:
+    config = _config(machine, address)
+    return config.known_hosts() if config else (str(Path("~/.ssh/known_hosts").expanduser()),)
+
+
+def _known_keys(machine: Machine, address: str) -> set[str]:
+    find = "ssh-keygen", "-F", _known_as(address, machine.ssh_port), "-f"
+    return {key for file in _known_files(machine, address) for key in _host_keys(*find, file)}
 
 
 def _host_keys(*command: str) -> set[str]:

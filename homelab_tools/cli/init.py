@@ -96,6 +96,7 @@ def _init(
         boxes = dialogue.read_boxes(logins, copy_key if asks else bool(copy_key))
         proposer = dialogue.Proposer(boxes, lambda new: read.in_use(logins[0], new))
         proposal = gitops.add_to(dialogue.decide(proposer, wishes, asks), platform)
+        proposal = dialogue.with_login_note(proposal, logins, boxes)
         click.echo("\n".join(dialogue.summary(proposal)).rstrip() + "\n", err=only_print)
         needs_sudo = not all(box.has_sudo for box in boxes)
         advice, commands = "Read it, and then:", ["lock", *["prepare"] * needs_sudo]

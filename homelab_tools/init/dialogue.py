@@ -19,6 +19,7 @@ from homelab_tools.init import InitError, answers, read
 from homelab_tools.init.found import Box
 from homelab_tools.init.propose import Proposal, Wishes, propose
 from homelab_tools.wording import few, table
+from operations.login import is_refusal
 
 ROUNDS = 10  # of looking for free addresses
 SHOWN = 10  # machines
@@ -28,7 +29,7 @@ def read_boxes(logins: Sequence[ssh.Login], copy_key: bool | None) -> list[Box]:
     """All machines, or an InitError with each one that fails. ``copy_key`` None: ask."""
     click.echo(f"Reading {few(logins, 2)}", err=True)
     replies = dict(zip(logins, ssh.on_all(read.ask, logins), strict=True))
-    refused = [login for login in logins if replies[login].key_refused]
+    refused = [one for one in logins if replies[one].key_refused and not one.needs_agent()]
     question = f"Your SSH key does not open {few(refused, 1)}. Copy it there?"
     if refused and (click.confirm(question, True, err=True) if copy_key is None else copy_key):
         for login in refused:
@@ -37,11 +38,8 @@ def read_boxes(logins: Sequence[ssh.Login], copy_key: bool | None) -> list[Box]:
     boxes, failures = [], []
     for login, reply in replies.items():
         try:
-            if reply.key_refused:
-                raise InitError(
-                    f"no login. Is the user right? Copy your key: {login.typed('ssh-copy-id')} "
-                    "(ssh-keygen makes one; one with a passphrase needs ssh-add)"
-                )
+            if is_refusal(reply.failure):
+                raise InitError(reply.failure)
             if reply.failure:
                 raise InitError(f"{reply.failure.rstrip('.')}. Try: {login.typed('ssh')}")
             boxes.append(read.parse(reply.output))
@@ -50,6 +48,37 @@ def read_boxes(logins: Sequence[ssh.Login], copy_key: bool | None) -> list[Box]:
     if failures:
         raise InitError("\n".join(["not all machines can be read; nothing was written", *failures]))
     return boxes
+
+
+def with_login_note(
+    proposal: Proposal, logins: Sequence[ssh.Login], boxes: Sequence[Box]
+) -> Proposal:
+    """Add a note if ~/.ssh/config has served these logins, but not the inventory's addresses."""
+    lost: dict[str, None] = {}
+    hosts: dict[str, None] = {}
+    machines = {one.first_address or one.address: one for one in proposal.site.machines}
+    for login, box in zip(logins, boxes, strict=True):
+        one = machines.get(str(box.address.ip))
+        used = _way(login)
+        for address in filter(None, (one.first_address, one.address) if one else ()):
+            later = _way(replace(login, host=address))
+            if names := [name for name, value in used.items() if value and value != later[name]]:
+                lost |= dict.fromkeys(names)
+                hosts[address] = None
+    if not hosts:
+        return proposal
+    note = (
+        f"Other commands log in by address. Give ~/.ssh/config a section `Host {' '.join(hosts)}` "
+        f"with the {' and '.join(lost)} that this login has used."
+    )
+    return replace(proposal, notes=(note, *proposal.notes))
+
+
+def _way(login: ssh.Login) -> dict[str, str]:
+    """The settings of a login that an inventory does not hold."""
+    settings = login.settings()
+    names = ("IdentityFile", "IdentityAgent", "ProxyJump", "ProxyCommand")
+    return {name: settings[name.lower()] for name in names} if settings else {}
 
 
 class Proposer:

@@ -1,32 +1,31 @@
 """pyinfra's SSH connector, adapted to logins as people have them.
 
 Commands answer in English, whatever the machine's language. What the login shell prints before a
-command is dropped. OpenSSH reads ~/.ssh/config.
+command is dropped. OpenSSH reads ~/.ssh/config, and the keys are those that it would offer.
 """
 
 from __future__ import annotations
 
+import os
 import re
-import shutil
 import socket
-from collections.abc import Iterable, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from cryptography.exceptions import UnsupportedAlgorithm
 from paramiko import Channel, PKey, SFTPClient, SSHException
-from paramiko.pkey import UnknownKeyType
+from paramiko.ssh_exception import NoValidConnectionsError
 from pyinfra import logger
-from pyinfra.api.exceptions import ConnectError, PyinfraError
+from pyinfra.api.exceptions import ConnectError
 from pyinfra.connectors import ssh
-from pyinfra.connectors.ssh_util import load_key_with_certificate
 from pyinfra.connectors.sshuserclient.client import SSHClient, get_missing_host_key_policy
 from pyinfra.connectors.util import remove_any_sudo_askpass_file
 
-from operations.pyinfra_inside.ssh_keys import Agent, KnownHosts
+from operations.login import NOT_ACCEPTED, TOO_MANY, Login
+from operations.pyinfra_inside.ssh_keys import Keys, KnownHosts
 from operations.pyinfra_inside.table import replace
 from operations.ssh_config import Settings
 
@@ -91,8 +90,39 @@ class _Output:
 
 
 class Client(SSHClient):
-    def connect(self, *args: Any, **options: Any) -> None:
-        super().connect(*args, **options)  # type: ignore[no-untyped-call]
+    _settings: Settings | None = None
+
+    def connect(
+        self,
+        *args: Any,
+        key_file: str | None = None,
+        passphrase: Callable[[], str | None] = lambda: None,
+        **options: Any,
+    ) -> None:
+        """Log in with the keys that ``ssh -i key_file`` would offer."""
+        hostname = args[0] if args else options["hostname"]
+        file = _config_file(options.get("_pyinfra_ssh_config_file"))
+        user, port = options.get("username"), options.get("port")
+        # ssh looks for its default keys only if no key is named.
+        key = key_file or (None if options.get("look_for_keys", True) else os.devnull)
+        login = Login(hostname, user, port, key, config_file=file)
+        self._settings = login.settings()
+        # pyinfra turns the agent off for a named key, and in a retry with one key of the agent.
+        uses_agent = bool(key_file or options.get("allow_agent", True))
+        with closing(Keys(login.key_file, self._settings, uses_agent)) as keys:
+            if key_file or not options.get("password"):
+                keys.unlock(passphrase())
+            self._agent = keys
+            try:
+                options |= {"allow_agent": True, "look_for_keys": False}
+                super().connect(*args, **options)  # type: ignore[no-untyped-call]
+            except SSHException as error:
+                # paramiko goes on after sshd has ended the login, and so loses the reason.
+                if keys.are_offered and "No existing session" in str(error):
+                    raise SSHException(f"{error}: {TOO_MANY}") from error
+                raise
+            finally:
+                self.identity_agent = keys.agent_path  # for that retry
         # A command is several small packets. By default each waits for the acknowledgement of the
         # one before, which Linux delays by 40 ms (tcp(7)). A proxy has no TCP socket.
         link = getattr(self.get_transport(), "sock", None)
@@ -129,49 +159,43 @@ class Client(SSHClient):
         ssh_config_file: str | None = None,
         strict_host_key_checking: str | None = None,
     ) -> Any:
-        file = Path(ssh_config_file or "~/.ssh/config").expanduser()
-        if not (file.exists() and shutil.which("ssh")):
+        settings = self._settings
+        if settings is None:
             return super().parse_config(  # type: ignore[no-untyped-call]
                 hostname, initial_cfg, ssh_config_file, strict_host_key_checking
             )
-        given = initial_cfg or {}
-        settings = Settings(file, hostname, given.get("username"), given.get("port"))
         login = {"username": settings["user"], "port": int(settings["port"])}
-        keys = {} if "pkey" in given else _keys(settings)
         checking = strict_host_key_checking or settings["stricthostkeychecking"]
-        agent = next(iter(settings.files("identityagent")), None)
-        self._agent = Agent(agent, settings.paths("identityfile"))
         return (
             settings["hostname"],
-            {**login, **keys, "sock": settings.start_proxy(), **given},
+            {**login, "sock": settings.start_proxy(), **(initial_cfg or {})},
             settings["forwardagent"] == "yes",
             get_missing_host_key_policy({"true": "yes", "false": "no"}.get(checking, checking)),
             settings.known_hosts(),
             int(settings["serveraliveinterval"]),
-            agent,
+            None,  # pyinfra would put the agent into SSH_AUTH_SOCK, for all parallel logins
         )
 
 
-def _keys(settings: Settings) -> dict[str, Any]:
-    """paramiko's arguments. It tries each file, then the agent, which has the encrypted keys."""
-    files = [file for file in settings.files("identityfile") if _is_usable(file)]
-    certificates = settings.files("certificatefile")
-    keys: dict[str, Any] = {"key_filename": files}
-    if files and certificates:
-        with suppress(PyinfraError, SSHException):
-            keys["pkey"] = load_key_with_certificate(
-                key_filename=files[0], certificate_filename=certificates[0], allow_prompt=False
-            )
-    return keys
+def _config_file(name: str | None) -> Path | None:
+    """pyinfra takes a missing file for an empty one."""
+    if not name:
+        return None
+    file = Path(name).expanduser()
+    return file if file.exists() else Path(os.devnull)
 
 
-def _is_usable(key: str) -> bool:
-    """paramiko gives up the whole login at some keys that it can't read, such as an old id_dsa."""
-    try:
-        PKey.from_path(key)
-    except (OSError, SSHException, TypeError, UnknownKeyType, UnsupportedAlgorithm, ValueError):
-        return False
-    return True
+def _reason(error: ConnectError) -> str:
+    """pyinfra's message, with what paramiko hides, and in the same words for each refused key."""
+    why, cause = str(error), error.__context__
+    if isinstance(cause, NoValidConnectionsError):
+        (address, port, *_), first = next(iter(cause.errors.items()))
+        return f"Could not connect ({address} port {port}: {getattr(first, 'strerror', first)})"
+    if TOO_MANY in why:
+        return f"{NOT_ACCEPTED} ({TOO_MANY})"
+    if "No authentication methods available" in why:
+        return f"{NOT_ACCEPTED} (no key to offer)"
+    return why
 
 
 @contextmanager
@@ -185,6 +209,34 @@ def _end_as_failure() -> Iterator[None]:
 
 
 class Connector(ssh.SSHConnector):
+    def make_paramiko_kwargs(self) -> dict[str, Any]:
+        """Leave the key to :class:`Client`. pyinfra would load the file, and ignore the agent."""
+        data = self.data
+        self.data = {**data, "ssh_key": ""}
+        try:
+            options = super().make_paramiko_kwargs()
+        finally:
+            self.data = data
+        if key := data["ssh_key"]:
+            if self.state.cwd and not Path(key).expanduser().exists():
+                key = str(Path(self.state.cwd, Path(key).expanduser()))
+            options |= {"key_file": key, "allow_agent": False, "look_for_keys": False}
+        # A function, because pyinfra logs these options with --debug.
+        return options | {"passphrase": lambda: data["ssh_key_password"]}
+
+    def connect(self) -> None:
+        try:
+            super().connect()
+        except ConnectError as error:
+            data = self.data
+            if data["ssh_password"]:  # the advice is about keys
+                raise
+            login = Login(
+                data["ssh_hostname"] or self.host.name, data["ssh_user"], data["ssh_port"],
+                data["ssh_key"], config_file=_config_file(data["ssh_config_file"]),
+            )  # fmt: skip
+            raise ConnectError(login.explain(_reason(error))) from error
+
     @_end_as_failure()
     def run_shell_command(self, *args: Any, **arguments: Any) -> Any:
         arguments["_env"] = {**ENGLISH, **(arguments.get("_env") or {})}

@@ -17,6 +17,7 @@ with suppress(OSError):  # the program has ended
             (b"password for homelab: ", user),
             (b"'s password: ", user),
             (b"Password: ", root),
+            (b"rack': ", user),
         ):
             if screen.endswith(prompt):
                 os.write(terminal, f"{password}\n".encode())

@@ -13,6 +13,7 @@ from homelab.drift.finding import Finding
 from homelab.drift.rule import Rule
 from homelab_tools.drift.catalogue import deployed_files, own_rules
 from homelab_tools.wording import is_about_sudo
+from operations.login import is_refusal, refusal_fix
 
 PKI = "/etc/kubernetes/pki"
 RULES: Mapping[str, Rule] = MappingProxyType(
@@ -36,6 +37,8 @@ def fix_of(finding: Finding) -> str:
         return f"run {hints.hint(finding.command, inventory=inventory)}"
     if finding.rule == "read.machine" and is_about_sudo(finding.actual):
         return f"run {hints.hint('prepare', inventory=inventory)}"
+    if finding.rule == "read.machine" and is_refusal(finding.actual):
+        return f"{refusal_fix(finding.actual)}; then run drift again"
     subject, words = finding.subject, finding.subject.split() or [""]
     mode, _, owner = finding.expected.partition(" ")
     namespace, _, name = subject.partition("/") if "/" in subject else ("", "", subject)

@@ -61,3 +61,11 @@ def test_the_readers_key_does_not_count_as_the_administrators(tmp_path: Path) ->
     assert admin_keys(site, machine) == frozenset({fingerprint(keys["admin"])})
     assert admin_keys(site, machine.replace(ssh_key=str(tmp_path / "drift"))) is None
     assert admin_keys(lab(), machine.replace(ssh_key=str(tmp_path / "drift")))
+
+
+def test_the_admins_key_is_known_with_a_passphrase_and_without_its_public_file(tmp_path):
+    key = tmp_path / "admin"
+    subprocess.run(["ssh-keygen", "-qt", "ed25519", "-a1", "-N", "phrase", "-f", key], check=True)
+    key.with_suffix(".pub").unlink()
+    shown = subprocess.run(["ssh-keygen", "-lf", key], capture_output=True, text=True).stdout
+    assert admin_keys(lab(), lab().machines[0].replace(ssh_key=str(key))) == {shown.split()[1]}

@@ -151,3 +151,12 @@ def test_the_page_names_every_rule():
 def test_a_machine_without_sudo_gets_the_command_that_sets_it_up(monkeypatch, error, fix):
     monkeypatch.setenv("HOMELAB_COMMAND", "homelab")
     assert fix_of(Finding("read.machine", "w1", "w1", "an answer", error)).startswith(fix)
+
+
+@pytest.mark.parametrize(
+    ("advice", "fix"),
+    [("Run: ssh-add '/my key'", "run `ssh-add '/my key'`"), ("Run: ssh-add a;reboot", "correct")],
+)
+def test_a_refused_login_gets_only_a_harmless_command(advice, fix):
+    error = f"Authentication error (no key to offer). {advice}"
+    assert fix_of(Finding("read.machine", "w1", "w1", "an answer", error)).startswith(fix)

@@ -26,4 +26,6 @@ def test_the_servers_reason_is_shown():
     with socket.create_server(("127.0.0.1", 0)) as listener:
         threading.Thread(target=disconnect, args=[listener], daemon=True).start()
         login = ssh.Login("127.0.0.1", port=listener.getsockname()[1], host_key="ignore")
-        assert ssh.run(login, "true", 60).failure.endswith(REASON.decode())
+        said, _, advice = ssh.run(login, "true", 60).failure.partition(". ")
+        assert said.endswith(REASON.decode())
+        assert "ssh-add" in advice or "IdentitiesOnly" in advice

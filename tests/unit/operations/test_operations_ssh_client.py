@@ -12,6 +12,8 @@ from hypothesis import given, seed
 from hypothesis import strategies as st
 
 from operations.pyinfra_inside.ssh_client import MARK, Client, after_mark, marked
+from operations.pyinfra_inside.ssh_keys import Keys
+from operations.ssh_config import Settings
 from tests.unit.deploys.ssh_machine import PASSWORD, Commands
 from tests.unit.operations.sandbox import tool
 
@@ -45,9 +47,10 @@ def test_an_exemption_from_a_jump_host(tmp_path):
         f" IdentityFile {tmp_path}/locked\n IdentityFile {tmp_path}/locked.pub\n"
         f" IdentityFile {tmp_path}/gone\n IdentityFile {tmp_path}/key-%r\n"
     )
-    given = {"username": "homelab"}
-    _, login, *_ = Client().parse_config("127.0.0.2", given, str(tmp_path / "config"))
-    assert login == {**given, "port": 22, "sock": None, "key_filename": [f"{tmp_path}/key-homelab"]}
+    settings = Settings(tmp_path / "config", "127.0.0.2", "homelab", None)
+    assert (settings["user"], settings["port"], settings.start_proxy()) == ("homelab", "22", None)
+    offered = [key.get_base64() for key in Keys(None, settings, agent=False).get_keys()]
+    assert offered == [(tmp_path / "key-homelab.pub").read_text().split()[1]]
 
 
 def test_small_packets_are_sent_at_once(tmp_path):

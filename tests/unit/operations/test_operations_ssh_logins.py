@@ -141,11 +141,13 @@ class OneKey(paramiko.ServerInterface):
         return AUTH_SUCCESSFUL if key.get_base64() == self.key and self.tries <= 6 else AUTH_FAILED
 
 
-def log_in(folder: Path, config: str, key: str, another_login_ends: bool = False) -> None:
+def log_in(folder: Path, config: str, key: str) -> str | None:
+    """Returns the agent that another login would have found meanwhile."""
+    meanwhile = []
+
     def serve() -> None:
         transport = paramiko.Transport(server.accept()[0])
-        if another_login_ends:  # pyinfra then restores the variable, for all logins
-            del os.environ["SSH_AUTH_SOCK"]
+        meanwhile.append(os.environ.get("SSH_AUTH_SOCK"))
         transport.add_server_key(paramiko.ECDSAKey.generate())
         # With an event it does not wait, and so does not raise if the client has left already.
         transport.start_server(server=OneKey(folder / key), event=threading.Event())
@@ -158,6 +160,7 @@ def log_in(folder: Path, config: str, key: str, another_login_ends: bool = False
             _pyinfra_ssh_config_file=str(folder / "config"),
             _pyinfra_ssh_known_hosts_file=os.devnull, _pyinfra_ssh_strict_host_key_checking="no",
         )  # fmt: skip
+    return meanwhile[0]
 
 
 @pytest.mark.parametrize("file", ["key7", "key7.pub"])
@@ -168,11 +171,9 @@ def test_the_named_key_of_an_agent_is_tried_first(
     log_in(agent, f"IdentityFile {agent / file}\nIdentitiesOnly yes\n", "key7.pub")
 
 
-def test_the_slower_of_two_logins_keeps_its_agent(
-    agent: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_login_keeps_its_agent_to_itself(agent: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("SSH_AUTH_SOCK", raising=False)
-    log_in(agent, f"IdentityAgent {agent}/socket\n", "key0.pub", another_login_ends=True)
+    assert log_in(agent, f"IdentityAgent {agent}/socket\n", "key0.pub") is None
 
 
 def test_an_agent_that_has_ended_has_no_keys(agent: Path, monkeypatch: pytest.MonkeyPatch) -> None:
