@@ -14,7 +14,7 @@ from pathlib import Path
 
 import click
 
-from homelab.site import Platform, Site, derived
+from homelab.site import Platform, Site, derived, ssh_config
 from homelab.site.git_remote import Server, long_form, ssh_server
 from homelab.site.rules import text
 from homelab.site.rules.platform import HOST_KEY, REPOSITORY
@@ -58,22 +58,18 @@ def _require_port(url: str, server: Server) -> None:
             f"--git: ssh's short form has no port. Write {meant}, or {as_folder} if that number is "
             "a folder"
         )
-    config = Path.home() / ".ssh/config"
-    if not config.is_file():
+    if not ssh_config.is_available():
         return
-    from paramiko import SSHException  # slow to import
-
-    from operations.ssh_config import Settings
-
+    user = url.removeprefix("ssh://").partition("@")[0]
     try:
-        login = Settings(config, server.host, url.removeprefix("ssh://").partition("@")[0], None)
-    except SSHException as error:
+        login = ssh_config.Config(None, server.host, user, None)
+    except ssh_config.ConfigError as error:
         raise InitError(f"--git: ssh can't read its configuration: {error}") from None
     if (port := int(login["port"])) != server.port:
         real = url.replace(f"@{server.host}", f"@{login['hostname']}", 1)
         raise InitError(
-            f"--git: {config} has the port {port} for {server.host}, and the cluster does not read "
-            f"that file. Write {long_form(real, port)}"
+            f"--git: ssh's configuration has the port {port} for {server.host}, and the cluster "
+            f"does not read it. Write {long_form(real, port)}"
         )
 
 

@@ -92,7 +92,7 @@ class _Output:
 class Client(SSHClient):
     _settings: Settings | None = None
 
-    def connect(
+    def connect(  # type: ignore[override]  # only Connector calls it
         self,
         *args: Any,
         key_file: str | None = None,
