@@ -116,7 +116,8 @@ def test_all_that_the_deploy_sets_is_refused(runtime):
     allowed = [p for p in paths if p.startswith(host_owners.FOLDERS) and not host_owners.of_file(p)]
     assert allowed == []
     names = sysctls(site, machine, Traits())
-    assert [name for name in names if not host_owners.of_sysctl(site, name)] == []
+    accepted = [name for name in names if not host_owners.of_sysctl(site, name)]
+    assert accepted == [*host_owners.LIMITS]  # only with a higher value
     unwanted = (*software.FIREWALLS, *software.DOCKER, *packages.NOT_FROM_APT, *software.CLOCKS)
     assert [name for name in unwanted if not host_owners.reason(host_owners.PACKAGES, name)] == []
 

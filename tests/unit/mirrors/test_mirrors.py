@@ -195,4 +195,5 @@ def test_the_manuals_examples_are_valid(tmp_path, monkeypatch):
         one = (
             {"kubernetes.mirrors": (value,)} if isinstance(value, Mirror) else {"kubernetes": value}
         )
-        assert check(changed(one | {"machines[3].labels": {"gpu": "nvidia"}}), "site.py") == []
+        labels = {"machines[3].labels": {"nvidia.com/gpu.present": "true"}}
+        assert check(changed(one | labels), "site.py") == []

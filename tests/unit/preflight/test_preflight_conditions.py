@@ -228,6 +228,7 @@ def test_every_condition_has_a_case() -> None:
         *(software.firewalls, software.rivals, software.services, software.next_boot),
         *(sources.package_database, sources.package_sources),
         vms.virtual_machines,
+        conditions.processor,
         conditions.cilium_device,
     }
     assert set(CONDITIONS) == tested
