@@ -22,6 +22,7 @@ from tests.installed.test_rack import HEALTHY_S, SETTLED_S
 from tests.vms.twin import MACHINE, settle, vms
 
 SECRET, SECRET_PATH = "correct horse", "/etc/nas/password"
+UNTOUCHED = "/etc/untouched/password"  # no test changes it by hand
 (NAME_FILE,) = INITIATOR.files
 IQN = NAME_FILE.content.strip().partition("=")[2]
 READ = f"sysctl -n vm.swappiness vm.dirty_ratio; cat {NAME_FILE.path}"
@@ -50,7 +51,8 @@ def inventory(rig, tmp_path_factory):
     secret.touch(0o600)
     secret.write_text(SECRET)
     common = LONGHORN.replace(sysctls={"vm.swappiness": "7", "vm.dirty_bytes": "100000000"})
-    files = (NAME_FILE, HostFile(path=SECRET_PATH, secret_file=str(secret)))
+    secrets = (HostFile(path=path, secret_file=str(secret)) for path in (SECRET_PATH, UNTOUCHED))
+    files = (NAME_FILE, *secrets)
     return inventory_with(rig, "nas", common, Host(sysctls={}, files=files))
 
 
@@ -156,10 +158,13 @@ def test_drift_names_what_was_changed_but_no_secret(rig, inventory):
     assert SECRET not in str(seen)
 
 
-def test_without_the_lines_only_packages_stay(rig):
+def test_without_the_lines_only_packages_and_changes_by_hand_stay(rig):
     empty = Host(sysctls={})
     run = deploy(rig, "without", inventory=inventory_with(rig, "without", empty, empty))
     assert run.returncode == 0, run.output[-3000:]
-    now = rig.root(MACHINE, f"test ! -e /etc/nas && test -e /sbin/mount.nfs && {{ {READ}; }}")
-    assert now.split()[:2] == ["60", "20"]  # the kernel's defaults
+    assert f"{SECRET_PATH} is no longer declared: the deploy leaves it" in run.output
+    assert rig.root(MACHINE, f"cat {SECRET_PATH}") == f"{SECRET}\n"
+    rig.root(MACHINE, f"test ! -e {Path(UNTOUCHED).parent} && test -e /sbin/mount.nfs")
+    now = rig.root(MACHINE, READ)
+    assert now.split()[:2] == ["8", "20"]  # set by hand, and the kernel's default
     assert "InitiatorName=iqn.1993-08.org.debian" in now
