@@ -207,7 +207,8 @@ def others_sound(others: Sequence[str], joining: Sequence[str]) -> Condition:
 # nodes' readiness and in the test of the traffic.
 SYSTEM_ADD_ONS = (
     *("coredns", "kube-proxy", "calico-node", "calico-kube-controllers"),
-    *("cilium", "cilium-envoy", "cilium-operator", "hubble-relay", "clustermesh-apiserver"),
+    *("cilium", "cilium-envoy", "cilium-operator"),
+    *("hubble-relay", "hubble-ui", "clustermesh-apiserver"),
 )
 
 

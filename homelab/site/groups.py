@@ -13,6 +13,8 @@ import sys
 from contextlib import suppress
 from functools import cache
 from pathlib import Path
+from subprocess import DEVNULL
+from tempfile import TemporaryFile
 from typing import Any, get_args
 
 from homelab.site import derived, ssh_config
@@ -134,12 +136,18 @@ def _reaches_login(machine: Machine, seconds: float, *options: str) -> bool:
     options += ("RemoteCommand=none", "LogLevel=INFO")
     login = ["-l", machine.ssh_user, "-p", str(machine.ssh_port), machine.address, "true"]
     words = ["ssh", *ssh_config.options(), *(f"-o{option}" for option in options), *login]
-    try:
-        done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, timeout=seconds)
-    except subprocess.TimeoutExpired:
-        return False
+    # No pipe: a proxy outlives a killed ssh, and gevent would wait until it closes its end.
+    with TemporaryFile() as errors:
+        try:
+            done = subprocess.run(
+                words, stdin=DEVNULL, stdout=DEVNULL, stderr=errors, timeout=seconds
+            )
+        except subprocess.TimeoutExpired:
+            return False
+        errors.seek(0)
+        last = errors.read().strip().rpartition(b"\n")[2]
     # A jump host that refuses says the same, but then more lines follow.
-    return not done.returncode or b"Permission denied" in done.stderr.strip().rpartition(b"\n")[2]
+    return not done.returncode or b"Permission denied" in last
 
 
 def _answers_before(machine: Machine, first: str, seconds: float) -> bool:

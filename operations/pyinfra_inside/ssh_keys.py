@@ -110,8 +110,8 @@ class Agent(AgentSSH):
 class Keys:
     """The keys of one login. paramiko gets this as its agent, and so tries them in this order.
 
-    The order is that of ssh (pubkey_prepare in OpenSSH's sshconnect2.c): the agent's keys, then
-    the files that it lacks. Only the ``named`` file comes first, or a full agent could hide it.
+    They are ssh's keys (pubkey_prepare in OpenSSH's sshconnect2.c), but the agent's unrelated ones
+    come last: paramiko signs with each key that it offers, and an agent may ask its owner for that.
     """
 
     def __init__(self, named: str | None, settings: Settings | None, agent: bool = True) -> None:
@@ -141,12 +141,14 @@ class Keys:
     def _in_order(self) -> Iterator[PKey]:
         if self.named and (key := _from_file(self.named)):
             yield key
-        yield from self._of_agent()
+        yield from self._of_agent(only_named=True)
         yield from filter(None, map(_from_file, self.files))
+        yield from self._of_agent()
 
-    def _of_agent(self) -> list[AgentKey]:
+    def _of_agent(self, only_named: bool = False) -> list[AgentKey]:
         named = [key_files.public_half(file) for file in self.files]
-        return [key for key in self.agent.get_keys() if not self._only or key.asbytes() in named]
+        takes_all = not (only_named or self._only)
+        return [key for key in self.agent.get_keys() if takes_all or key.asbytes() in named]
 
     def can_use(self, file: str) -> bool:
         """Whether its key is at hand. Without a public half, any key of the agent may be it."""

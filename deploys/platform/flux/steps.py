@@ -27,11 +27,10 @@ from operations.condition import Condition
 from operations.run import Run, ask_all, once, refuse
 
 # Of Flux's install.yaml. The owner may add others to its namespace, such as a web interface.
-CONTROLLERS = tuple(
-    f"{name}-controller"
-    for name in ("source", "kustomize", "helm", "notification",
-                 "image-reflector", "image-automation")
-)  # fmt: skip
+CONTROLLERS = (
+    *("source-controller", "kustomize-controller", "helm-controller", "notification-controller"),
+    *("image-reflector-controller", "image-automation-controller", "source-watcher"),
+)
 
 
 @once

@@ -18,7 +18,7 @@ from homelab.site.text_file import TextFileError
 FIELD = "kubernetes.mirrors"
 DOCKER_HUB = (
     *("index.docker.io", "registry-1.docker.io", "registry.docker.io", "hub.docker.io"),
-    *("docker.com", "www.docker.com", "hub.docker.com", "registry.hub.docker.com"),
+    *("docker.com", "www.docker.com", "hub.docker.com"),
 )
 
 

@@ -171,6 +171,12 @@ def test_the_named_key_of_an_agent_is_tried_first(
     log_in(agent, f"IdentityFile {agent / file}\nIdentitiesOnly yes\n", "key7.pub")
 
 
+def test_a_named_file_comes_before_the_agents_other_keys(agent, monkeypatch):
+    monkeypatch.setenv("SSH_AUTH_SOCK", str(agent / "socket"))
+    subprocess.run(["ssh-keygen", "-qt", "ed25519", "-N", "", "-f", agent / "own"], check=True)
+    log_in(agent, f"IdentityFile {agent / 'own'}\n", "own.pub")
+
+
 def test_a_login_keeps_its_agent_to_itself(agent: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("SSH_AUTH_SOCK", raising=False)
     assert log_in(agent, f"IdentityAgent {agent}/socket\n", "key0.pub") is None

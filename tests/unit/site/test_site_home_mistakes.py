@@ -145,7 +145,7 @@ def test_a_host_key_without_its_comma_is_one_entry():
         flux(),
         flux(repository="ssh://git@nas.lan:2222/home.git"),
         flux(repository="ssh://ann.b-c@nas.lan/home.git"),
-        mirror(registries=("NAS.lan:443",)),
+        mirror(registries=("NAS.lan:443", "registry.hub.docker.com")),
         sysctl("net.ipv4.ip_local_reserved_ports", "873,993"),
     ],
 )
