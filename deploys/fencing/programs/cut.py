@@ -117,7 +117,7 @@ class Cut:
             raise Failure(f"there is no answer from {names} either")
 
     def _require_lease(self) -> None:
-        """Raise Failure if kubelet has been back. Until then, it starts no pod after a boot."""
+        """Raise Failure if kubelet has been back, and so may have started pods after a boot."""
         name = self.case.machine
         if taint.renewals(self.api).get(name, "") != self.case.renewed:
             raise Failure(f"{name} has renewed its Lease")

@@ -21,7 +21,9 @@ BOOT_S = 1.0
 # Spanning tree may block a new link for 50 s. When that ends, the answer must come before
 # keepalived takes the VIP, and before kubelet's next try to register its node.
 OFTEN_S, OFTEN_FOR_S, SELDOM_S = 0.25, 60.0, 5.0
-ARP = 0x0806
+ARP, EVERYONE, ANNOUNCEMENTS = 0x0806, b"\xff" * 6, 3
+REQUEST = bytes.fromhex("0001 0800 06 04 0001")  # for IPv4 over Ethernet: RFC 826
+NET = Path("/sys/class/net")
 
 
 def hash_of(secret: bytes) -> str:
@@ -37,10 +39,10 @@ class Listener:
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
         self.socket.bind(("", port))
 
-    def is_removed(self, seconds: float) -> bool:
-        """Ask once, and listen for ``seconds``."""
+    def is_removed(self, seconds: float, asks: bool = True) -> bool:
+        """Listen for ``seconds``, after one question if it ``asks``."""
         own = [file.suffix[1:] for file in self.folder.glob("own.*")]
-        for one in own:
+        for one in own if asks else ():
             self._send(b"?" + one.encode())
         end = time.monotonic() + seconds
         while (left := end - time.monotonic()) > 0:
@@ -59,8 +61,8 @@ class Listener:
             self.socket.sendto(packet, self.everyone)
 
 
-def is_taken(interface: str, address: str) -> bool:
-    """Return whether this machine has the address, and another one answers an ARP probe for it.
+def successor(interface: str, address: str) -> bytes | None:
+    """Return the MAC address of another machine that answers an ARP probe for this one's address.
 
     A probe changes no cache: RFC 5227. Each NIC of this machine may answer it too.
     """
@@ -70,18 +72,34 @@ def is_taken(interface: str, address: str) -> bool:
         socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM) as link,
     ):
         if not is_local(address):
-            return False
+            return None
         macs = {mac_of(name) for _, name in socket.if_nameindex()}
         link.bind((interface, ARP))
         own = link.getsockname()[4]
-        request = bytes.fromhex("0001 0800 06 04 0001") + own + bytes(4 + 6) + wanted
-        link.sendto(request, (interface, ARP, 0, 0, b"\xff" * 6))
+        link.sendto(REQUEST + own + bytes(4 + 6) + wanted, (interface, ARP, 0, 0, EVERYONE))
         while (left := end - time.monotonic()) > 0:
             link.settimeout(left)
             reply = link.recv(100)
             if reply[6:8] == b"\0\2" and reply[8:14] not in macs and reply[14:18] == wanted:
-                return True
-    return False
+                return reply[8:14]
+    return None
+
+
+def give_back(interface: str, address: str, mac: bytes) -> None:
+    """End this machine's ARP, and announce that the address belongs to ``mac``.
+
+    Each ARP request of this machine since its boot has replaced the successor's entry in the
+    neighbours' tables: arp_process in Linux's net/ipv4/arp.c. The frame's source stays this
+    machine's, so that the switch learns nothing wrong.
+    """
+    subprocess.run(["ip", "link", "set", "dev", interface, "arp", "off"], check=False)
+    wanted = socket.inet_aton(address)
+    with contextlib.suppress(OSError), socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM) as link:
+        for _ in range(ANNOUNCEMENTS):
+            link.sendto(
+                REQUEST + mac + wanted + bytes(6) + wanted, (interface, ARP, 0, 0, EVERYONE)
+            )
+            time.sleep(OFTEN_S)
 
 
 def is_local(address: str) -> bool:
@@ -104,16 +122,35 @@ def let_units_start() -> None:
             systemd.sendto(b"READY=1", "\0" + path[1:] if path[0] == "@" else path)
 
 
-def wait_for_removal(listener: Listener) -> None:
-    start = time.monotonic()
-    while not listener.is_removed(OFTEN_S if time.monotonic() - start < OFTEN_FOR_S else SELDOM_S):
+def link_changes(files: list[Path]) -> list[str]:
+    """Return how often each link has come or gone. A bond may not exist yet."""
+    found = []
+    for file in files:
+        with contextlib.suppress(OSError):
+            found.append(file.read_text())
+    return found
+
+
+def wait_for_removal(listener: Listener, interface: str) -> None:
+    """Ask often after the start, and after each change of a link: a cable may come much later."""
+    ports = [NET / interface, *(one.parent for one in NET.glob("*/device"))]
+    files = [port / "carrier_changes" for port in ports]
+    start = changed = asked = time.monotonic()
+    links = link_changes(files)
+    while True:
+        now, before, links = time.monotonic(), links, link_changes(files)
+        changed = changed if links == before else now
+        asks = now - changed < OFTEN_FOR_S or now - asked >= SELDOM_S
+        asked = now if asks else asked
+        if listener.is_removed(OFTEN_S, asks):
+            return
         if time.monotonic() - start >= BOOT_S:
             let_units_start()
 
 
 def main(mark: str, broadcast: str, port: str, interface: str, address: str, *units: str) -> None:
     if not Path(mark).exists():
-        wait_for_removal(Listener(Path(mark).parent, broadcast, int(port)))
+        wait_for_removal(Listener(Path(mark).parent, broadcast, int(port)), interface)
     try:
         Path(mark).touch()
     except OSError as error:  # a full disk: the units must stop all the same
@@ -122,9 +159,10 @@ def main(mark: str, broadcast: str, port: str, interface: str, address: str, *un
     print("this machine was removed from its cluster, so its services stay off", flush=True)
     for unit in units:  # one by one, because systemctl fails for a unit that this machine lacks
         subprocess.run(["systemctl", "stop", "--no-block", unit], capture_output=True, check=False)
-    while not is_taken(interface, address):
-        time.sleep(SELDOM_S)
+    while not (mac := successor(interface, address)):
+        time.sleep(OFTEN_S)
     print(f"another machine has the address {address}, so this one switches off", flush=True)
+    give_back(interface, address, mac)
     subprocess.run(["systemctl", "poweroff"], check=False)
 
 

@@ -2,6 +2,7 @@
 
 import shlex
 import sys
+from types import SimpleNamespace
 
 import pytest
 
@@ -9,6 +10,7 @@ from deploys.failover.documents import SERVICE as FAILOVER
 from deploys.fencing.documents import SERVICE as FENCING
 from deploys.removal.documents import PROGRAM, STOPPED, WIPE, removal
 from deploys.removal.ledger import hash_of
+from deploys.removal.programs import listen
 from deploys.subjects import SUBJECTS
 from facts.preflight.survey import CLAIM
 from homelab.documents.job import UNITS, UNLESS_REMOVED
@@ -107,11 +109,49 @@ def test_a_member_ignores_all_that_is_not_its_secret(pair):
 def test_a_removed_machine_switches_off_only_if_another_has_its_address(pair):
     plane, returned = pair
     returned.write(REMOVED)
-    probe = f"import runpy; print(runpy.run_path('{PROGRAM}')['is_taken']('eth0', '10.77.0.13'))"
-    assert returned.does(shlex.join(["python3", "-c", probe])) == "False\n"
+    probe = f"import runpy; print(runpy.run_path('{PROGRAM}')['successor']('eth0', '10.77.0.13'))"
+    assert returned.does(shlex.join(["python3", "-c", probe])) == "None\n"
     plane.sandbox.run(*f"{PLANE} ip address add 10.77.0.13/24 dev eth0".split())
     start(returned, "10.77.0.13")
     wait_until(lambda: "poweroff" in returned.read("/calls"), "it switches off")
+
+
+def test_a_removed_machine_gives_the_neighbours_its_successors_mac_address_back(pair):
+    _, returned = pair
+    returned.write(REMOVED)
+    neighbour = "nsenter --net=/run/netns/neighbour"
+    lan = f"""ip link set eth0 address 02:00:00:00:00:01; ip netns add neighbour
+    {PLANE} sh -ec 'ip link set eth0 address 02:00:00:00:00:02
+    ip address add 10.77.0.13/24 dev eth0
+    ip link add link eth0 name eth9 netns neighbour type macvlan mode bridge'
+    {neighbour} sh -ec 'ip address add 10.77.0.1/24 dev eth9; ip link set eth9 up
+    ip neighbour add 10.77.0.13 lladdr 02:00:00:00:00:01 dev eth9 nud stale'"""
+    said = returned.sandbox.run("sh", "-ec", lan)
+    assert said.code == 0, said.err
+    start(returned, "10.77.0.13")
+    wait_until(lambda: "poweroff" in returned.read("/calls"), "it switches off")
+    table = returned.sandbox.run(*f"{neighbour} ip neighbour show 10.77.0.13".split()).out
+    assert "02:00:00:00:00:02" in table
+    assert "NOARP" in returned.does("ip link show eth0")
+
+
+def test_a_machine_asks_at_once_when_a_cable_comes_late(tmp_path, monkeypatch):
+    (counter := tmp_path / "eth0/carrier_changes").parent.mkdir()
+    counter.write_text("1")
+    now, asked = 0.0, []
+
+    def is_removed(seconds, asks):
+        nonlocal now
+        asked.extend([now] * asks)
+        now += seconds
+        counter.write_text("2" if now >= 302 else "1")
+        return now >= 400
+
+    monkeypatch.setattr(listen, "NET", tmp_path)
+    monkeypatch.setattr(listen, "time", SimpleNamespace(monotonic=lambda: now))
+    listen.wait_for_removal(SimpleNamespace(is_removed=is_removed), "eth0")
+    assert sum(100 <= at < 300 for at in asked) == 200 / listen.SELDOM_S
+    assert sum(302 <= at < 362 for at in asked) == 60 / listen.OFTEN_S
 
 
 @pytest.mark.parametrize(
@@ -130,8 +170,8 @@ def test_a_removed_machine_switches_off_only_if_another_has_its_address(pair):
 def test_a_removed_machine_without_a_conflict_stays_on(pair, change):
     _, returned = pair
     assert returned.sandbox.run("sh", "-ec", change).code == 0
-    probe = f"import runpy; print(runpy.run_path('{PROGRAM}')['is_taken']('eth0', '10.77.0.13'))"
-    assert returned.does(shlex.join(["python3", "-c", probe])) == "False\n"
+    probe = f"import runpy; print(runpy.run_path('{PROGRAM}')['successor']('eth0', '10.77.0.13'))"
+    assert returned.does(shlex.join(["python3", "-c", probe])) == "None\n"
 
 
 def test_the_wipe_refuses_a_member_and_wipes_a_removed_machine(machine):
