@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import IO
 
 import paramiko
-from paramiko.common import AUTH_SUCCESSFUL, OPEN_SUCCEEDED
+from paramiko.common import AUTH_SUCCESSFUL, MSG_CHANNEL_REQUEST, OPEN_SUCCEEDED
 
 PASSWORD = "any"
 
@@ -24,6 +24,13 @@ class Commands(paramiko.ServerInterface):
 
     def __init__(self, root: str) -> None:
         self.root = root
+        self.accepted: list[threading.Thread] = []
+
+    def handle_request(self, channel: paramiko.Channel, message: paramiko.Message) -> None:
+        """Reply first, as sshd does. A short command could else close its channel before that."""
+        channel._handle_request(message)
+        while self.accepted:
+            self.accepted.pop().start()
 
     def get_allowed_auths(self, username: str) -> str:
         return "password"
@@ -37,7 +44,9 @@ class Commands(paramiko.ServerInterface):
     def check_channel_exec_request(self, channel: paramiko.Channel, command: bytes) -> bool:
         if b"hang-up" in command:
             channel.transport.sock.shutdown(socket.SHUT_RDWR)
-        threading.Thread(target=self.run, args=(channel, command), daemon=True).start()
+        self.accepted.append(
+            threading.Thread(target=self.run, args=(channel, command), daemon=True)
+        )
         return True
 
     def check_channel_subsystem_request(self, channel: paramiko.Channel, name: str) -> bool:
@@ -82,7 +91,11 @@ def serve(address: str, root: str) -> None:
     while True:
         transport = paramiko.Transport(listener.accept()[0])
         transport.add_server_key(key)
-        transport.start_server(server=Commands(root), event=threading.Event())
+        commands = Commands(root)
+        transport._channel_handler_table = transport._channel_handler_table | {
+            MSG_CHANNEL_REQUEST: commands.handle_request
+        }
+        transport.start_server(server=commands, event=threading.Event())
 
 
 if __name__ == "__main__":
