@@ -71,6 +71,7 @@ spec:
   targetRefs: [{group: gateway.networking.k8s.io, kind: Gateway, name: tunnel}]
   timeout:
     tcp: {connectTimeout: 250ms}
+  tcpKeepalive: {idleTime: 2s, interval: 1s, probes: 5}
   retry:
     numRetries: 5
     retryOn: {triggers: [connect-failure]}

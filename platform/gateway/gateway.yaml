@@ -54,6 +54,8 @@ spec:
     - {group: gateway.networking.k8s.io, kind: Gateway, name: internet}
   timeout:
     tcp: {connectTimeout: 250ms}
+  # Ends idle connections to a dead pod, and those that wait for it, such as WebSockets.
+  tcpKeepalive: {idleTime: 2s, interval: 1s, probes: 5}
   retry:
     numRetries: 5
     retryOn: {triggers: [connect-failure]}

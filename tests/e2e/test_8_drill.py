@@ -143,7 +143,7 @@ def test_ctrl_c_undoes_the_fault_at_once(rig):
 
 def test_a_plug_is_pulled(rig):
     holder = balancers.holder(rig)
-    with drill(rig, "plug", "-y") as run:
+    with drill(rig, "plug", "-y", "--url", f"http://{derived.dmz_address(rig.site)}/") as run:
         run.until(f"Pull the power plug of {holder}")
         with drill(rig, "--dry") as second:
             assert "another drill is running" in second.report(1)["stopped"]
@@ -156,6 +156,9 @@ def test_a_plug_is_pulled(rig):
     survived(fault)
     assert fault["vip"]["after"] != holder
     assert fault["clients"]["vip"]["failed"]
+    (asked,) = fault["urls"]
+    assert asked["failure"]["attempts"] > asked["failure"]["bad"] > 0, asked
+    assert asked["return"]["over"], asked
 
 
 def test_a_machine_reboots(rig):

@@ -4,6 +4,7 @@ A lab with workers measures those, and a lab without measures machines that do e
 """
 
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -96,6 +97,21 @@ def measure_stock(rig, application, report, repeats, row):
             run = cut_power(rig, application, row)
             report.put(f"{row}-stock", f"{ROWS[row][0]}, without fast failover", {}, run)
             assert run["Service"] > 30, "these probes can't see a dead pod"
+
+
+def test_the_gateway_ends_its_connections_to_a_dead_pod(rig, application):
+    """Without keepalive, they end with 504 after 15 s. A pod that is only slow keeps its own."""
+    victim = arrange(rig, application, "worker")
+    with ThreadPoolExecutor() as pool:
+        asked = pool.submit(application.ask_slowly(rig.nodes[-2], seconds=13))
+        time.sleep(3)
+        rig.lab.cut(victim)
+        try:
+            answers = asked.result()
+        finally:
+            rig.lab.heal(victim)
+    print(f"\nthe cable was cut after 3 s; the answers and their seconds: {sorted(answers)}")
+    assert {status for status, _ in answers} == {200, 503}
 
 
 @pytest.mark.parametrize("row", ["worker", "announcer"])

@@ -224,6 +224,7 @@ _ALL = (
     _cluster("fencing", "by hand and with mock plugs: power cuts, a dead plug, no false alarm",
              "m_fencing", options=(*LONG, CILIUM), code=(*CONTAINERS, "tests/power_switches.py")),
     _failover("failover", "what an application's users see when a worker loses power",
+              "the_gateway_ends_its_connections_to_a_dead_pod",
               "a_worker_loses_power", "a_worker_loses_power_without_the_service"),
     _failover("failover-three", "the same with three machines; a patch and an upgrade",
               "a_leader_loses_power", "a_leader_loses_power_without_the_service",

@@ -1,6 +1,7 @@
 """An application with two replicas behind the starter's gateways, and its users on five paths."""
 
 import json
+import shlex
 import time
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -23,6 +24,7 @@ OF_VICTIM = {
     "CoreDNS": "-n kube-system -l k8s-app=kube-dns",
 }
 LEASES = ("cilium-l2announce-default.web", f"cilium-l2announce-{NAMESPACE}.gateway")
+ENVOY_HTTPS = 10443  # Envoy Gateway adds 10000 to a privileged port
 PACE = ("--every", "0.1", "--timeout", "1")
 OFF = "kubernetes=_lab.kubernetes.replace(fast_failover=False)"
 
@@ -101,6 +103,25 @@ class Application(Gateway):
             return False
 
         until(f"{node} announces the addresses", has_both, 60)
+
+    def ask_slowly(self, node, seconds, times=16):
+        """Return a function that asks this node's gateway for a slow page: (status, seconds)."""
+        page = f"#!/bin/sh\nsleep {seconds}; echo Content-Type: text/plain; echo; echo slow"
+        write = f"mkdir -p /tmp/cgi-bin; cd /tmp/cgi-bin; echo '{page}' >slow; chmod +x slow"
+        for pod in self.lab.kubectl(f"get pods {PODS['web site']} -o name").split():
+            self.lab.kubectl(f"exec {pod} -- sh -c {shlex.quote(write)}")
+        own = f"""{PODS["LAN's gateway"]} --field-selector spec.nodeName={node}"""
+        address = self.lab.kubectl(f"get pods {own} -o jsonpath={{.items[0].status.podIP}}")
+        curl = (
+            f"curl -sk -m 30 -o /dev/null --connect-to ::{address}:{ENVOY_HTTPS} "
+            f"-w '%{{http_code}} %{{time_total}}\\n' https://{NAME}/cgi-bin/slow"
+        )
+
+        def ask():
+            lines = self.rig.root(node, f"for _ in $(seq {times}); do {curl} & done; wait")
+            return [(int(code), float(took)) for code, took in map(str.split, lines.splitlines())]
+
+        return ask
 
     def taken_out(self):
         """Return the pods that are out of service because their node is silent."""
