@@ -54,7 +54,7 @@ spec:
     - {group: gateway.networking.k8s.io, kind: Gateway, name: internet}
   timeout:
     tcp: {connectTimeout: 250ms}
-  # Ends idle connections to a dead pod, and those that wait for it, such as WebSockets.
+  # Ends connections to a dead pod that are idle or wait for it, but none with unacknowledged data.
   tcpKeepalive: {idleTime: 2s, interval: 1s, probes: 5}
   retry:
     numRetries: 5

@@ -8,6 +8,7 @@ from bench.results import FOLDER
 from deploys.fencing import by_hand, documents
 from deploys.fencing.programs.state import State
 from tests.e2e.support import fencing
+from tests.e2e.support.alarms import no_pod_leaves_its_service
 from tests.e2e.support.drift import drift
 from tests.e2e.support.fencing import homelab, until
 from tests.e2e.support.health import wait_until_healthy
@@ -170,7 +171,7 @@ def test_nothing_is_fenced_with_busy_cores_and_packet_loss(rig, writer, plugs, r
     await_end_of_pause(rig, plugs)
     plugs.arm()
     before = plugs.changes()
-    with busy_cores(), packet_loss(rig):
+    with no_pod_leaves_its_service(rig), busy_cores(), packet_loss(rig):
         time.sleep(request.config.getoption("--minutes") * 60)
     wait_until_healthy(rig)
     until("the idle client is connected again", writer.cluster.nodes, 30)

@@ -20,7 +20,6 @@ from tests.e2e.support.health import RENEWED_S, wait_until_healthy
 from tests.e2e.support.power import boots, starting_again
 from tests.e2e.support.pyinfra import DEPLOY_S
 from tests.e2e.support.report import Report
-from tests.e2e.test_4_flapping import busy_cores, packet_loss
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("healthy")]
 
@@ -92,8 +91,9 @@ def measure(rig, application, report, repeats, row):
 
 
 def measure_stock(rig, application, report, repeats, row):
+    """Kubernetes' timers decide these figures, and they have no target, so three runs suffice."""
     with application.without_fast_failover():
-        for _ in range(repeats):
+        for _ in range(min(repeats, 3)):
             run = cut_power(rig, application, row)
             report.put(f"{row}-stock", f"{ROWS[row][0]}, without fast failover", {}, run)
             assert run["Service"] > 30, "these probes can't see a dead pod"
@@ -190,16 +190,6 @@ def test_an_idle_service_needs_under_two_percent_of_a_core(rig):
     share = (used() - before) / (time.monotonic() - began)
     print(f"\nthe service uses {share:.2%} of a core")
     assert 0 < share < 0.02
-
-
-def test_busy_cores_and_packet_loss_cause_no_alarm(rig, application, request):
-    wait_until_healthy(rig)
-    since = f"@{time.time():.0f}"
-    with busy_cores(), packet_loss(rig):
-        time.sleep(request.config.getoption("--minutes") * 60)
-    for plane in rig.control_planes:
-        assert rig.root(plane, f"systemctl is-active {SERVICE}").strip() == "active"
-        assert "is silent" not in rig.root(plane, f"journalctl -u {SERVICE} -S {since}")
 
 
 def planned(rig, application, report, command, title):
