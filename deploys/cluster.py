@@ -15,6 +15,7 @@ from deploys.balancer import phases as balancer
 from deploys.bgp import phases as bgp
 from deploys.calico import phases as calico
 from deploys.certificates import phases as certificates
+from deploys.changes import phases as changes
 from deploys.cilium import phases as cilium
 from deploys.failover import phases as failover
 from deploys.fencing import phases as fencing
@@ -99,6 +100,7 @@ PHASES = (
     runtime_classes.install,
     health.repair_objects,
     backup.finish,
+    changes.install,
     health.summarise,
 )
 

@@ -17,6 +17,7 @@ from pyinfra import host, inventory, logger, state
 from pyinfra.api.host import Host
 
 from deploys.backup.steps import read_environment
+from deploys.changes.writing import Writing
 from deploys.health.operations.nodes import remember_nodes
 from deploys.membership.compare import differences
 from deploys.membership.protections import PATHS
@@ -145,6 +146,7 @@ def _start_run(strict: bool, restores: bool, command: Command) -> Run:
     )
     run.layers = {(name, layer): s for name, by in states.items() for layer, s in by.items()}
     clock.add("Preflight", time.monotonic() - clock.start)
+    state.add_callback_handler(Writing(run))
     state.add_callback_handler(clock)
     logger.info(f"preflight: {len(hosts)} machines passed ({time.monotonic() - clock.start:.1f} s)")
     return run

@@ -25,6 +25,7 @@ FOLDERS = (
     "unattended",
     "fencing",
     "failover",
+    "changes",
     "calico",  # after the others with objects, because its definitions take longest
     "upgrade",
     "host_settings",

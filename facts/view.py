@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from facts.ceph import Ceph
     from facts.flux import Flux
     from facts.host.apt import Apt
+    from facts.host.changes import ChangeList
     from facts.host.hardware import Hardware
     from facts.host.kernel import Kernel
     from facts.host.modes import ModeList
@@ -114,6 +115,7 @@ class Facts:
     flux: Flux | None = None
     arp_replies: Replies | None = None
     storage: Storage | None = None
+    changes: ChangeList | None = None
 
     def parts(self) -> Mapping[str, object]:
         """The facts that are not None, by name."""

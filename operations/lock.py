@@ -11,6 +11,7 @@ import getpass
 import os
 import shlex
 import socket
+from contextlib import suppress
 from datetime import UTC, datetime
 
 import gevent
@@ -21,8 +22,9 @@ from pyinfra.api.host import Host
 
 from homelab import shell
 from homelab.hints import hint
+from homelab.paths import CONFIG_RECORD, CONFIG_RECORD_PROGRAM
 from operations import connection
-from operations.pyinfra_inside.ssh_client import after_mark, marked
+from operations.pyinfra_inside.ssh_client import Connector, after_mark, marked
 from operations.remote import run_script
 
 # flock(1) locks any existing file. This one exists on every machine, and no other program locks it.
@@ -68,6 +70,13 @@ class Hold:
         if not self.channel.eof_received:  # else the machine has ended the lock, and is alive
             connection.end_without_socket(self.channel.get_transport())
 
+    def release(self) -> None:
+        """End the session, and wait until the machine has updated its configuration record."""
+        with self._turn, suppress(OSError, SSHException, EOFError):
+            self.channel.shutdown_write()
+            for _ in self.answers:
+                pass
+
 
 _held: dict[str, Hold] = {}
 
@@ -85,7 +94,9 @@ def lock_command(sudo: bool) -> str:
     repeat = f'echo held; while read -rt {LIMIT_S} beat; do echo "$beat"; done'
     hold = f"flock -w 5 {FILE} bash -c {shlex.quote(repeat)} {name}"
     holder = f"grep -aos '{HOLDER}[A-Za-z0-9_.:@-]*' /proc/$(find_holder)/cmdline"
-    script = f'{_find_holder()}{hold} || {{ echo "busy $({holder})"; }}'
+    # Also after a killed run: what changes from now on is not its work (deploys/changes).
+    end = f"[ ! -e {CONFIG_RECORD}/before ] || {CONFIG_RECORD_PROGRAM} end {name} >/dev/null 2>&1"
+    script = f'{_find_holder()}if {hold}; then {end}; else echo "busy $({holder})"; fi'
     return f"{'sudo -n ' if sudo else ''}sh -c {shlex.quote(script)}"
 
 
@@ -135,6 +146,24 @@ def is_lost(host: Host) -> bool:
     """Whether ``host`` no longer holds the lock for this run, or does not answer."""
     hold = _held.get(host.name)
     return hold is not None and not hold.confirm()
+
+
+def session(host: Host) -> Hold | None:
+    """Return the session that holds the lock. A reboot replaces it; hosts without SSH have none."""
+    return _held.get(host.name)
+
+
+def release_before_leaving(host: Host) -> None:
+    """Make the run wait for :meth:`Hold.release`, so that it has ended on the machine too."""
+    connector = host.connector
+
+    def release() -> None:
+        # After take_over(), the old connection ends while the run goes on.
+        if host.connector is connector and host.name in _held and not connection.is_lost(host):
+            _held.pop(host.name).release()
+
+    if isinstance(connector, Connector):
+        connector.before_disconnect = release
 
 
 def forget(host: Host) -> None:

@@ -11,7 +11,14 @@ from facts.preflight.survey import CLAIM, IDENTITY, RESTORING, TOKENS
 from homelab import shell
 from homelab.documents.job import STAMPS
 from homelab.documents.kept import WAY_BACK
-from homelab.paths import CALICO_STATE, FAILOVER_MODULES, REMOVAL, REMOVAL_SERVICE
+from homelab.paths import (
+    CALICO_STATE,
+    CONFIG_RECORD,
+    CONFIG_RECORD_MODULES,
+    FAILOVER_MODULES,
+    REMOVAL,
+    REMOVAL_SERVICE,
+)
 from operations.step import step_script
 
 WIPE_CALICO = shell.script("operations/wipe_calico.sh", calico=CALICO_STATE)
@@ -48,6 +55,9 @@ def reset_script() -> str:
         _delete_layers(*ROLE_LAYERS),
         f"rm -rf {FAILOVER_MODULES}",  # the records name only its files, and not its folders
         REMAINS,
+        stop.format("homelab-config-record"),
+        _delete_layers("config-record"),
+        f"rm -rf {CONFIG_RECORD} {CONFIG_RECORD_MODULES}",
         # Last, because these keep a removed machine's units from starting, and let it wipe itself.
         stop.format(REMOVAL_SERVICE),
         _delete_layers("removal"),

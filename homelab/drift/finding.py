@@ -41,6 +41,7 @@ class Finding:
     cause: str = ""
     inventory: str = field(default="INVENTORY", compare=False)  # its path, for the fix
     command: str = field(default="", compare=False)  # the name of one that replaces the rule's fix
+    baseline: str = field(default="inventory.accepted.toml", compare=False)  # for the fix too
 
     @property
     def id(self) -> str:

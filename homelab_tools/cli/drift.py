@@ -126,6 +126,8 @@ def _seconds(text: str) -> int:
 @value("--fail-on", SEVERITIES,
        f"Exit with 2 at this severity or above ({', '.join(SEVERITIES)}); default: low.",
        metavar="SEVERITY", default=str(Severity.LOW))
+@flag("--count-changes",
+      "Count changes that no rule explains for the exit code and for notifications.")
 @value("--baseline", "FILE", "Accepted findings; default: INVENTORY.accepted.toml, if it exists.",
        Path)
 @value("--history", "FOLDER", "Keep the JSON report of each run in FOLDER.", Path)

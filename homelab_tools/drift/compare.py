@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 from yaml import YAMLError
 
 from deploys.access.documents import ACCOUNT
+from deploys.changes import drift as changes
 from deploys.host.drift import host
 from deploys.kubeadm.drift import (
     static_pods,
@@ -38,7 +39,8 @@ def compare(view: View, subjects: Sequence[OfCluster] = ()) -> tuple[Finding, ..
         found += [finding for finding in own if not _explained(finding, own)]
     for of_cluster in (*CLUSTER, *subjects):
         found += _run(of_cluster, CLUSTER_NAME, view)
-    return sorted_findings(add_causes(upgrade.summarise(view, found)))
+    by_hand = [f for one in view.machines for f in _run(changes.findings, one.name, one, found)]
+    return sorted_findings(add_causes(upgrade.summarise(view, found)) + by_hand)
 
 
 def _run(area: Callable[..., Iterator[Finding]], machine: str, *arguments: object) -> list[Finding]:

@@ -25,8 +25,9 @@ def send_news(args: Namespace, report: Report) -> None:
     run before it failed."""
     recovered = args.history and (args.history / FAILURE).exists()
     # without an earlier run all findings are new
-    has_new = report.findings if not report.since_last else "new" in report.since_last.values()
-    if not (report.gone or has_new or recovered):
+    states = report.since_last or dict.fromkeys((one.id for one in report.findings), "new")
+    news = [*report.gone, *(id for id, state in states.items() if state == "new")]
+    if not (any(map(report.counts, news)) or recovered):
         _send_json(args, None)
         return
     _send_json(args, report)

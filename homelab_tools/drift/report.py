@@ -14,6 +14,11 @@ from homelab_tools.drift.catalogue import rule_of
 CLEAN, UNKNOWN, DRIFTED = 0, 1, 2
 
 
+def is_change(id: str) -> bool:
+    """Return whether a finding or a rule counts only with --count-changes."""
+    return id.startswith("change.")
+
+
 @dataclass(frozen=True)
 class Acceptance:
     """An entry of the baseline: somebody accepts the finding ``id``, up to and including the day
@@ -65,6 +70,7 @@ class Report:
     run found. Both are empty without an earlier run. ``carried`` findings could not be checked, so
     they may still exist. ``first_seen`` maps ids to the time of the first run that found them, if
     there is a history. ``not_checked`` has the owner's deploy files, which a reader can't run.
+    ``as_found`` is the last day on which a machine's first record took it as it was.
     """
 
     site: str
@@ -79,6 +85,16 @@ class Report:
     first_seen: Mapping[str, datetime] = field(default_factory=lambda: MappingProxyType({}))
     fail_on: Severity = Severity.LOW
     not_checked: tuple[str, ...] = ()
+    count_changes: bool = False
+    as_found: date | None = None
+
+    def counts(self, id: str) -> bool:
+        """Return whether a finding or a rule can cause an exit code and a notification."""
+        return self.count_changes or not is_change(id)
+
+    @property
+    def has_changes(self) -> bool:
+        return any(is_change(one.rule) for one in self.findings)
 
     @property
     def unknown(self) -> tuple[Finding, ...]:
@@ -93,13 +109,15 @@ class Report:
         """1 if something could not be read, 2 for drift of ``fail_on`` or worse, else 0."""
         if self.unknown:
             return UNKNOWN
-        bad = any(rule_of(f).severity <= self.fail_on for f in self.known)
+        bad = any(rule_of(f).severity <= self.fail_on for f in self.known if self.counts(f.id))
         return DRIFTED if bad else CLEAN
 
     @property
     def verdict(self) -> str:
         """The result in one line."""
         left_out = f"; not checked: {', '.join(self.not_checked)}" if self.not_checked else ""
+        if self.as_found:
+            left_out += f"; the first record took what was there on {self.as_found} as right"
         return self._found + left_out
 
     @property

@@ -9,7 +9,8 @@ import traceback
 from argparse import Namespace
 from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
-from datetime import UTC, datetime
+from dataclasses import replace
+from datetime import UTC, date, datetime
 from pathlib import Path
 from typing import Any
 
@@ -35,7 +36,7 @@ from homelab_tools.drift.options import options
 from homelab_tools.drift.rack import rack
 from homelab_tools.drift.read import read
 from homelab_tools.drift.reading import nothing_read
-from homelab_tools.drift.report import UNKNOWN, Acceptance, Report
+from homelab_tools.drift.report import UNKNOWN, Acceptance, Report, is_change
 from homelab_tools.drift.transport import by_reader
 from homelab_tools.output import print_result
 
@@ -172,11 +173,17 @@ def run(args: Namespace, site: Site, accepted: tuple[Acceptance, ...], ask: Ask)
     not_checked = site.deploys if args.reader else ()  # a reader runs only known questions
     of_owner = [] if args.reader else own.findings(view, args.inventory, hosts)
     compared = compare(view, [lambda _: iter(of_owner)])
-    found = tuple(with_inventory(one, args.inventory) for one in compared)
+    file = str(args.baseline or baseline.baseline_path(Path(args.inventory)))
+    found = tuple(replace(with_inventory(one, args.inventory), baseline=file) for one in compared)
     findings, pairs = baseline.apply_baseline(found, accepted, now.date(), sources, not_checked)
+    waived = {finding.id for finding, _ in pairs}
+    findings = tuple(
+        f for f in findings if not (is_change(f.rule) and f.cause) or f.cause in waived
+    )
     report = Report(
         site.name, now, time.monotonic() - start, rack(view), findings, pairs,
         fail_on=Severity[args.fail_on.upper()], not_checked=not_checked,
+        count_changes=args.count_changes, as_found=_as_found(view),
     )  # fmt: skip
     if args.history:
         unread = history.unread_machines(findings, sources, not_checked)
@@ -186,6 +193,11 @@ def run(args: Namespace, site: Site, accepted: tuple[Acceptance, ...], ask: Ask)
         history.keep_run(args.history, json_form.render(report))
     notifications.send_news(args, report)
     return report
+
+
+def _as_found(view: View) -> date | None:
+    records = (one.facts.changes for one in view.machines)
+    return max((one.as_found.date() for one in records if one and one.as_found), default=None)
 
 
 def _accepted(args: Namespace) -> tuple[Acceptance, ...]:

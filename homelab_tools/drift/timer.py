@@ -77,6 +77,8 @@ def _working_folder(inventory: Path) -> Path:
 
 def _options(args: Namespace, accepted: Path) -> list[str]:
     words = [*("--history", str(STATE)), *("--fail-on", args.fail_on)]
+    if args.count_changes:
+        words.append("--count-changes")
     if args.reader:
         words.append("--reader")
     if args.baseline:

@@ -16,6 +16,7 @@ from homelab_tools.screens.terminal import Terminal
 def run_drift() -> int:
     """Its exit code. It gets a process of its own, because it makes its own state of pyinfra."""
     words = [*installation.python("homelab_tools.drift"), os.environ[hints.IN_USE_VARIABLE]]
+    words.append("--count-changes")  # or the verdict would be "clean" beside them
     environment = pyinfra_process.environment()
     return subprocess.run(words, stdin=subprocess.DEVNULL, env=environment, check=False).returncode
 

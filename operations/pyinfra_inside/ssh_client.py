@@ -209,6 +209,8 @@ def _end_as_failure() -> Iterator[None]:
 
 
 class Connector(ssh.SSHConnector):
+    before_disconnect: Callable[[], None] | None = None  # pyinfra's own callback comes after it
+
     def make_paramiko_kwargs(self) -> dict[str, Any]:
         """Leave the key to :class:`Client`. pyinfra would load the file, and ignore the agent."""
         data = self.data
@@ -263,6 +265,8 @@ class Connector(ssh.SSHConnector):
 
     def disconnect(self) -> None:
         """pyinfra's own leaves the login open, and would look for the cache on the method above."""
+        if self.before_disconnect:
+            self.before_disconnect()
         if self.host.connector is self:  # pyinfra does this afterwards, when it is too late
             remove_any_sudo_askpass_file(self.host)
         super().get_file_transfer_connection.cache.clear()

@@ -13,7 +13,7 @@ _program = "import sys; print('report of', *sys.argv[1:]); sys.exit({code})"
 _python = _installation.python
 _installation.python = lambda module: [_python(module)[0], "-c", _program, module]
 """
-REPORT = "report of homelab_tools.drift inventory.py\n"
+REPORT = "report of homelab_tools.drift inventory.py --count-changes\n"
 
 
 def deploy(folder, line, running, code=0):

@@ -196,6 +196,8 @@ _ALL = (
              *_drifts(*_OF_NODES)),
     _cluster("drift-cluster", "each drift of etcd, the API's objects, modes and packet rules",
              *_drifts(*_OF_CLUSTER)),
+    _cluster("drift-changes", "changes that have no rule are found, and normal work is none",
+             "4_drift_changes", options=(*LONG, CILIUM), HOMELAB_WORKERS="1"),
     _cluster("drift-helm", "a Helm release is no finding; a copy with its labels is one",
              "4_drift_helm", options=(*LONG, BRIDGE), HOMELAB_CONTROL_PLANES="1"),
     _cluster("flux", "Flux syncs a private repository; drift trusts its records, not its labels",

@@ -1,6 +1,7 @@
 """Settings of sshd that allow more than Debian's. Stricter settings are no finding.
 
-Password logins are no finding, because Debian allows them (PasswordAuthentication yes).
+Debian allows password logins, so only the machine's record can tell that they were off: see
+deploys/changes.
 """
 
 from __future__ import annotations

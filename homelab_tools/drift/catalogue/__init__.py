@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from datetime import UTC, datetime
 from shlex import join, quote, split
 from string import Formatter
 from types import MappingProxyType
@@ -64,7 +65,17 @@ def fix_of(finding: Finding) -> str:
         arguments=_arguments(finding.actual),
         binding=f"{scope}rolebinding {quote(name)}",
         role=f"{scope}role {quote(name)}",
+        accept=_accept(finding),
     )
+
+
+def _accept(finding: Finding) -> str:
+    """Return the command that accepts the finding until the end of next year."""
+    entry = (
+        "", "[[accepted]]", f'id = "{finding.id}"', 'reason = "wanted"', 'owner = "me"',
+        f"until = {datetime.now(UTC).year + 1}-12-31",
+    )  # fmt: skip
+    return f"printf '%s\\n' {join(entry)} >>{quote(finding.baseline)}"
 
 
 def _template(finding: Finding, inventory: str | None) -> str:

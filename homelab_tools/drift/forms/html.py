@@ -49,7 +49,7 @@ def render(report: Report) -> str:
         script=script,
         site=escape(make_visible(report.site)),
         verdict=report.verdict,
-        outcome=OUTCOMES[report.exit_code],
+        outcome=OUTCOMES[report.exit_code or DRIFTED * report.has_changes],
         at=utc(report.at),
         took=f"{report.took_s:.1f}",
         rack=rack(report.rack, found),

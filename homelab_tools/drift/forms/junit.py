@@ -50,7 +50,7 @@ def _result(case: Element, report: Report, found: Sequence[Entry]) -> None:
     first, *others = found
     if any(entry.kind == "unknown" for entry in found):
         result = SubElement(case, "error", type=str(first.severity))
-    elif first.severity <= report.fail_on:  # the same for all: it is the rule's
+    elif first.severity <= report.fail_on and report.counts(first.rule):  # the same for all
         result = SubElement(case, "failure", type=str(first.severity))
     else:
         result = SubElement(case, "system-out")

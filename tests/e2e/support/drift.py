@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
+from homelab_tools.drift.report import is_change
 from homelab_tools.lab.paths import REPO
 from tests.e2e.support.drifts import Drift
 from tests.e2e.support.drifts.drift import PRINTED, printed_command
@@ -26,12 +27,14 @@ FIX_S = 600.0  # a control plane that renews its certificates restarts its stati
 @dataclass(frozen=True)
 class Seen:
     """One run of drift: its exit code, its duration in seconds, and the findings of its JSON
-    report."""
+    report. ``changes`` are those that count only with --count-changes."""
 
     code: int
     seconds: float
     findings: tuple[dict[str, Any], ...]
     stderr: str
+    changes: tuple[dict[str, Any], ...] = ()
+    verdict: str = ""
 
     @property
     def ids(self) -> set[str]:
@@ -53,10 +56,13 @@ def drift(rig: Rig, *options: str, inventory: str = INVENTORY) -> Seen:
         check=False,
     )
     try:
-        findings = json.loads(done.stdout)["findings"]
+        report = json.loads(done.stdout)
+        changes = tuple(one for one in report["findings"] if is_change(one["rule"]))
+        findings = tuple(one for one in report["findings"] if one not in changes)
     except (ValueError, KeyError) as error:
         raise AssertionError(f"no report: {done.stdout[:500]} {done.stderr[-3000:]}") from error
-    return Seen(done.returncode, time.monotonic() - began, tuple(findings), done.stderr)
+    took = time.monotonic() - began
+    return Seen(done.returncode, took, findings, done.stderr, changes, report["verdict"])
 
 
 def until_clean(rig: Rig, patience: float, *options: str, inventory: str = INVENTORY) -> Seen:

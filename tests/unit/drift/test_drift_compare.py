@@ -32,6 +32,7 @@ def test_every_area_is_compared() -> None:
     defined = {f"{m.__name__}.{f}" for m in modules for f in FUNCTIONS if hasattr(m, f)}
     asked = {f"{area.__module__}.{area.__name__}" for area in (*MACHINES, *CLUSTER)}
     asked.add("deploys.own.drift.findings")  # homelab_tools/drift/own.py calls it with a connection
+    asked.add("deploys.changes.drift.findings")  # compare() calls it with the others' findings
     assert defined == asked, "deploys/subjects.py gives another set of areas"
 
 

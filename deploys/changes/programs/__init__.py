@@ -1,0 +1,1 @@
+"""The program config-record. It needs only python3-minimal, which lacks json and dataclasses."""
