@@ -114,7 +114,7 @@ def test_the_node_is_ready(rig: Rig) -> None:
 
 def test_drift_is_clean(rig: Rig, inventory: Path) -> None:
     seen = until_clean(rig, SETTLED_S, inventory=str(inventory))
-    assert (seen.findings, seen.code) == ((), 0)
+    assert (seen.findings, seen.changes, seen.code) == ((), (), 0)
 
 
 def test_a_second_deploy_changes_nothing(rig: Rig, inventory: Path) -> None:

@@ -42,8 +42,19 @@ DRIFTS = (
 
 def test_a_vm_as_declared_has_no_finding(rig: Rig) -> None:
     seen = until_clean(rig, SETTLED_S)
-    assert (seen.ids, seen.code) == (set(), 0)
+    assert (seen.ids, seen.changes, seen.code) == (set(), (), 0)
     print(f"read in {seen.seconds:.1f} s")
+
+
+def test_changes_of_the_kernel_need_no_rule(rig: Rig) -> None:
+    defrag = "/sys/kernel/mm/transparent_hugepage/defrag"
+    rig.root(MACHINE, f"modprobe minix; sysctl vm.swappiness=5; echo never >{defrag}")
+    try:
+        seen = drift(rig)
+    finally:
+        rig.root(MACHINE, f"rmmod minix; sysctl vm.swappiness=60; echo madvise >{defrag}")
+    assert {one["subject"].split()[0] for one in seen.changes} == {"minix", "vm.swappiness", defrag}
+    assert drift(rig).changes == ()
 
 
 @pytest.mark.parametrize(
