@@ -228,7 +228,10 @@ def _mesh(site: Site) -> Values:
     return identity | {
         "clustermesh": {
             "useAPIServer": True,
-            "cacheTTL": "30s",  # by default, Services use a dead cluster's pods for ever
+            # By default, Services use a dead cluster's pods for ever. This time begins only when
+            # its heartbeat is two minutes old, which is checked every 30 s. Both are constants:
+            # https://github.com/cilium/cilium/blob/v1.20.5/pkg/kvstore/etcd.go#L984
+            "cacheTTL": "30s",
             "config": {"enabled": True, "clusters": peers},
             "apiserver": server,
         }
