@@ -60,7 +60,8 @@ class Pool(Record):
 class Ceph(Reading):
     """``installed``: Rook has made an OSD; if not, the other parts are None. ``checks``: those that
     fail and are not muted. ``disks``: by machine, how many OSDs are up and in. ``unsaved``: the
-    claims of a kind that the backup leaves out. ``hosts``: the nodes with a monitor or an OSD."""
+    claims of block volumes and buckets, which the backup may leave out. ``hosts``: the
+    nodes with a monitor or an OSD."""
 
     installed: bool | None = None
     checks: tuple[HealthCheck, ...] | None = None

@@ -90,7 +90,7 @@ def settings(site: Site, machine: Machine) -> Settings:
 
 
 def saves_ceph(site: Site) -> Machine | None:
-    """The machine that backs up the volumes of CephFS."""
+    """The machine that backs up the volumes in Ceph."""
     wanted = site.backup and site.backup.volumes and derived.has_ceph(site)
     return derived.control_planes(site)[0] if wanted else None
 

@@ -56,12 +56,18 @@ def cluster_findings(view: View) -> Iterator[Finding]:
 
 
 def coverage_findings(view: View) -> Iterator[Finding]:
-    """Each PVC that the backup leaves out, unless the rule about Ceph's volumes names it."""
+    """Yield one finding for what the backup leaves out in Ceph, and one for each other PVC."""
     volumes = view.cluster_fact(lambda facts: facts.storage.volumes if facts.storage else None)
-    if volumes is None or view.site.backup is None:
+    if view.site.backup is None:
         return
+    volumes = volumes or {}
+    left_out = uncovered(view.site, volumes)
     named = view.cluster_fact(lambda facts: facts.ceph.unsaved if facts.ceph else None) or ()
-    for claim in uncovered(view.site, volumes):
+    unsaved = [claim for claim in named if claim in left_out or claim not in volumes]
+    if unsaved and view.site.backup.volumes:
+        actual = f"none of {', '.join(unsaved)}"
+        yield Finding("ceph.no-backup", CLUSTER, "volumes", "a backup", actual)
+    for claim in left_out:
         if not view.site.backup.volumes:
             why = "the backup has volumes=False"
         elif claim in named:

@@ -29,7 +29,8 @@ RULES = {
                                "`/usr/local/lib/homelab/volumes accept {subject}` on {machine}"),
     "backup.claim-uncovered": Rule("backup", I, "the backup leaves this PVC out",
                                    "back it up yourself and accept this; with volumes=True, the "
-                                   "backup saves the StorageClasses local-path and ceph-files: "
+                                   "backup saves the StorageClasses local-path, ceph-files and "
+                                   "ceph-block: "
                                    "docs/recover/volumes.md"),
     "backup.leftover": Rule("backup", L, "no PVC uses this folder, but it is saved every night",
                             "find out whether you need its data: "

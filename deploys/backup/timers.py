@@ -72,7 +72,7 @@ VOLUMES_DRILL = Job(
 )
 CEPH_VOLUMES = Job(
     "homelab-ceph-volumes",
-    "Back up the applications' volumes in CephFS",
+    "Back up the applications' volumes in Ceph",
     command("ceph_volumes"),
     _at("03:00"),
     limit="12h",

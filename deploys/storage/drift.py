@@ -17,9 +17,6 @@ def cluster_findings(view: View) -> Iterator[Finding]:
     if ceph is None:
         return
     yield from state_findings(view.site, ceph)
-    if ceph.unsaved and view.site.backup and view.site.backup.volumes:
-        actual = f"none of {', '.join(ceph.unsaved)}"
-        yield Finding("ceph.no-backup", CLUSTER, "volumes", "a backup", actual)
 
 
 def state_findings(site: Site, ceph: Ceph) -> Iterator[Finding]:

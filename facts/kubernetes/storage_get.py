@@ -20,6 +20,7 @@ DEFAULT = (
 )
 FIELDS: dict[str, Any] = {
     "volumes": {
+        "metadata": {"labels": {"homelab/backup": keep}},
         "spec": {
             "claimRef": {"namespace": keep, "name": keep},
             "storageClassName": keep,
@@ -27,7 +28,9 @@ FIELDS: dict[str, Any] = {
             "local": {"path": keep},
             "csi": {
                 "driver": keep,
-                "volumeAttributes": {"staticVolume": keep, "subvolumePath": keep},
+                "volumeAttributes": dict.fromkeys(
+                    ("staticVolume", "subvolumePath", "pool", "imageName", "encrypted"), keep
+                ),
             },
         },
         "status": {"phase": keep},

@@ -39,7 +39,7 @@ osd_beacon_report_interval = 30
 bluestore_block_size = {2**31}
 """
 KUBECTL = f"""#!/bin/sh
-case " $* " in *" exec deployment/{CEPH_TOOLBOX} -- "* | *" exec deploy/{CEPH_TOOLBOX} -- "*)
+case " $* " in *" exec deployment/{CEPH_TOOLBOX} --"* | *" exec deploy/{CEPH_TOOLBOX} -- "*)
     while [ "$1" != -- ]; do shift; done
     shift
     exec chroot /ceph "$@"

@@ -9,7 +9,7 @@ import ctypes
 import json
 import os
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -28,6 +28,8 @@ PATH = re.compile(r"/volumes/(\w[\w.-]*)/(\w[\w.-]*)/(\w[\w-]*)")
 FOR_MOUNT = ("clusterID", "fsName", "mounter", "kernelMountOptions", "fuseMountOptions")
 ANSWER_S, MOUNT_S = 120, 300
 CLONE_NEWNS = 0x20000
+ELSEWHERE = "restore into a new claim, with --source"
+UNSAVED = f"nothing was changed, because the present data can't be saved; you can {ELSEWHERE}"
 NOT_MOUNTED = (
     "Ceph was not mounted. Its driver runs on a control plane only with the starter's "
     f"ceph/drivers.yaml; see `kubectl -n {NAMESPACE} get events`"
@@ -76,7 +78,11 @@ def kubectl(settings: Settings, *words: str, stdin: str = "") -> str:
 
 
 def listed(settings: Settings) -> list[Subvolume]:
-    return subvolumes(_get(settings, "persistentvolumes"))
+    return subvolumes(persistent_volumes(settings))
+
+
+def persistent_volumes(settings: Settings) -> list[Any]:
+    return _get(settings, "persistentvolumes")
 
 
 def _get(settings: Settings, kind: str) -> list[Any]:
@@ -98,7 +104,11 @@ def users(settings: Settings, one: Subvolume) -> list[str]:
         path, claim = about.get("rootPath", about.get("subvolumePath")), spec.get("claimRef")
         if path and claim and (own.is_relative_to(path) or own in Path(path).parents):
             claims.add((claim["namespace"], claim["name"]))
-    claims.discard((NAMESPACE, NAME))
+    return pods_with(settings, claims - {(NAMESPACE, NAME)})
+
+
+def pods_with(settings: Settings, claims: Collection[tuple[str, str]]) -> list[str]:
+    """Return the pods that have not ended, and name one of these namespaces and claims."""
     return [
         "{namespace}/{name}".format_map(pod["metadata"])
         for pod in _get(settings, "pods")

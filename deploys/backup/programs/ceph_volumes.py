@@ -1,4 +1,4 @@
-"""Back up and restore the volumes of the StorageClass ceph-files, on a control plane."""
+"""Back up and restore the volumes of the StorageClasses of Ceph, on a control plane."""
 
 from __future__ import annotations
 
@@ -14,18 +14,26 @@ from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
 
-from . import NO_RETRY, Failure, ceph_files, volume_backup, volume_reader, volume_restore, volumes
+from . import (
+    NO_RETRY,
+    Failure,
+    ceph_blocks,
+    ceph_files,
+    ceph_images,
+    volume_backup,
+    volume_reader,
+    volume_restore,
+    volumes,
+)
 from . import volume_files as files
-from .ceph_files import COMMAND, Subvolume
+from .ceph_blocks import BlockVolume
+from .ceph_files import COMMAND, ELSEWHERE, UNSAVED, Subvolume
 from .plane import explained
 from .restic import Restic
 from .settings import Settings
 from .volume_records import Record, Volume, locked, saved_as
 from .volume_repository import read_back
 from .volume_snapshots import REPLACED, Copy, Wish
-
-ELSEWHERE = "restore into a new claim, with --source"
-UNSAVED = f"nothing was changed, because the present data can't be saved; you can {ELSEWHERE}"
 
 
 class CephVolume(Volume):
@@ -74,25 +82,46 @@ def main(settings: Settings, argv: list[str]) -> int:
                 back_up(settings, restic)
             case "accept":
                 for claim in args.claims:
-                    with _opened(settings, claim) as volume, volume.frozen():
-                        volume_backup.accept(volume, args.may_be_empty)
-                        volume.unfinished.unlink(missing_ok=True)
+                    _accept(settings, claim, args.may_be_empty)
                     print(f"{claim} goes on with its present data, from its next backup on")
+            case "keep" if block := _block(settings, args.folder):
+                ceph_blocks.keep(restic, block)
             case "keep":
                 with _opened(settings, args.folder) as volume, volume.frozen():
                     _keep(restic, volume)
             case "restore":
-                with _opened(settings, args.folder) as volume:
-                    copy = restore(restic, volume, *volumes.wishes(args))
+                if block := _block(settings, args.folder):
+                    copy = ceph_blocks.restore(restic, block, *volumes.wishes(args))
+                else:
+                    with _opened(settings, args.folder) as volume:
+                        copy = restore(restic, volume, *volumes.wishes(args))
                 print(f"{args.claim} has its data of snapshot {copy.snapshot.short_id}")
     return 0
+
+
+def _accept(settings: Settings, claim: str, may_be_empty: bool) -> None:
+    if block := _block(settings, claim):
+        ceph_blocks.accept(block)
+        return
+    with _opened(settings, claim) as volume, volume.frozen():
+        volume_backup.accept(volume, may_be_empty)
+        volume.unfinished.unlink(missing_ok=True)
+
+
+def _blocks(settings: Settings) -> list[BlockVolume]:
+    images = ceph_images.images(ceph_files.persistent_volumes(settings))
+    return [BlockVolume(settings, image) for image in images]
+
+
+def _block(settings: Settings, name: str) -> BlockVolume | None:
+    return next((one for one in _blocks(settings) if name in (one.name, one.claim)), None)
 
 
 def _named(settings: Settings, name: str) -> Subvolume:
     for one in ceph_files.listed(settings):
         if name in (one.folder, saved_as(one.folder)):
             return one
-    raise Failure(f"{name} is no volume of ceph-files")
+    raise Failure(f"{name} is no volume of ceph-files or ceph-block")
 
 
 @contextmanager
@@ -105,15 +134,24 @@ def _opened(settings: Settings, name: str) -> Iterator[CephVolume]:
 def back_up(settings: Settings, restic: Restic) -> None:
     """The failure of one volume does not cost the others their backup."""
     found, codes = ceph_files.listed(settings), dict[str, int]()
+
+    @contextmanager
+    def noting(claim: str) -> Iterator[None]:
+        try:
+            yield
+        except (Failure, OSError) as error:
+            print(f"{claim}: {error}", file=sys.stderr)
+            codes[claim] = getattr(error, "code", 1)
+
+    for block in _blocks(settings):  # first, because they need no mount that could fail
+        with noting(block.claim):
+            ceph_blocks.back_up(restic, block)
     for system in sorted({one.attributes["fsName"] for one in found}):
         together = [one for one in found if one.attributes["fsName"] == system]
         with ceph_files.mounted(settings, together[0]) as top:
             for volume in (CephVolume(settings, one, top) for one in together):
-                try:
+                with noting(volume.claim):
                     _save(restic, volume)
-                except (Failure, OSError) as error:
-                    print(f"{volume.claim}: {error}", file=sys.stderr)
-                    codes[volume.claim] = getattr(error, "code", 1)
     if codes:
         left = " ".join(codes)
         raise Failure(f"no complete backup on {settings.machine} of: {left}", min(codes.values()))
@@ -129,6 +167,8 @@ def _save(restic: Restic, volume: CephVolume) -> None:
 
 def plan(settings: Settings, restic: Restic, wish: Wish) -> dict[str, object]:
     """As :func:`volumes.plan`. Nothing is mounted."""
+    if block := _block(settings, wish.folder):
+        return ceph_blocks.plan(restic, block, wish)
     about = json.loads(ceph_files.ask(settings, "info", _named(settings, wish.folder)))
     row = {"folder": wish.folder, "claim": wish.claim, "present_bytes": about["bytes_used"]}
     try:
@@ -141,11 +181,7 @@ def plan(settings: Settings, restic: Restic, wish: Wish) -> dict[str, object]:
 def _choose(
     settings: Settings, restic: Restic, volume: Volume, wish: Wish, quota: int | str
 ) -> Copy:
-    found, doubt = volume_restore.listed(restic, wish.snapshot, settings)
-    if doubt:
-        raise volume_restore.Refused(f"{doubt}. Or name a snapshot, with --snapshot ID")
-    # Any control plane may have saved it.
-    copy = volume_restore.find(restic, found, volume, replace(wish, home=""))
+    copy = volume_restore.find_in_ceph(settings, restic, volume, wish)
     size = (copy.bytes or 0) + (_staying(volume.path) if volume.present else 0)
     if isinstance(quota, int) and size > quota:  # or it is "infinite"
         raise volume_restore.Refused(f"{volume.claim} is too small: let it request {size} bytes")

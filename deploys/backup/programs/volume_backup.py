@@ -42,7 +42,7 @@ def back_up(settings: Settings, restic: Restic, volume: Volume) -> Record:
 
     It counts unless the record says ``anew`` or ``leftover``.
     """
-    record = volume.read() or _meet(settings, restic, volume)
+    record = volume.read() or meet(settings, restic, volume)
     record.leftover = _is_leftover(settings, volume)
     try:
         when_unlocked(restic, lambda: _save(settings, restic, volume, record))
@@ -94,7 +94,7 @@ def settle_doubts(restic: Restic, volume: Volume, record: Record) -> None:
         volume.write(record)
 
 
-def _meet(settings: Settings, restic: Restic, volume: Volume) -> Record:
+def meet(settings: Settings, restic: Restic, volume: Volume) -> Record:
     """Judge a folder without a record by the snapshots of its claim."""
     made, now, size = volume.made(), time.time(), size_of(restic)
     found = [
@@ -204,6 +204,12 @@ def _copy_at_rest(
 
 
 def _tags(volume: Volume, record: Record, found: files.Survey) -> list[str]:
+    name, *numbers = tags_of(volume, record)
+    return [name, f"bytes={found.bytes}", *numbers]
+
+
+def tags_of(volume: Volume, record: Record) -> list[str]:
+    """Return the tags that say which data a snapshot has."""
     apart = f"{LEFTOVER}/" if record.leftover else f"{ANEW}/" if record.anew else ""
-    numbers = {"bytes": found.bytes, "series": record.series, "born": int(volume.made())}
+    numbers = {"series": record.series, "born": int(volume.made())}
     return [apart + volume.claim, *(f"{name}={number}" for name, number in numbers.items())]

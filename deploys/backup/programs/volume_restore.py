@@ -20,6 +20,7 @@ from pathlib import Path
 from . import Failure, volume_reader
 from . import volume_files as files
 from . import volume_pods as pods
+from .ceph_images import PREFIX as IMAGE
 from .restic import MOVE_IT, PartlyListed, Restic
 from .settings import Settings
 from .volume_backup import settle_doubts
@@ -62,6 +63,11 @@ def find(restic: Restic, found: list[Copy], volume: Volume, wish: Wish) -> Copy:
     if volume.present and volume.machine == wish.home != record.restored_from:
         wish = replace(wish, made=volume.made())
     if copy := choose(found, wish, now, size):
+        if copy.folder.startswith(IMAGE) != volume.name.startswith(IMAGE):
+            raise Refused(
+                f"snapshot {copy.snapshot.short_id} does not fit {wish.claim}: a block volume's "
+                "backup fits only a PVC of ceph-block, and the reverse"
+            )
         return replace(copy, bytes=size(copy))
     if wish.snapshot:
         problem = f"{wish.snapshot} is not the id of exactly one snapshot of a volume"
@@ -79,6 +85,14 @@ def find(restic: Restic, found: list[Copy], volume: Volume, wish: Wish) -> Copy:
         if others := set_aside(found, wish, now):
             raise Unclear(f"{problem}, but other folders have its name", others)
     raise Refused(f"{problem}: its volume stays as it is")
+
+
+def find_in_ceph(settings: Settings, restic: Restic, volume: Volume, wish: Wish) -> Copy:
+    """As :func:`find`, for a volume that any control plane may have saved."""
+    found, doubt = listed(restic, wish.snapshot, settings)
+    if doubt:
+        raise Refused(f"{doubt}. Or name a snapshot, with --snapshot ID")
+    return find(restic, found, volume, replace(wish, home=""))
 
 
 class Refused(Failure):

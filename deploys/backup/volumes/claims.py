@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from deploys.backup.programs import ceph_files
+from deploys.backup.programs import ceph_files, ceph_images
 from deploys.backup.volumes.names import VOLUMES
 from homelab.site import derived
 from homelab.site.model import Site
@@ -83,11 +83,13 @@ def claimed_on(site: Site, machine: str, items: Sequence[Mapping[str, Any]]) -> 
 
 
 def find_in_ceph(machine: str, items: Sequence[Mapping[str, Any]]) -> list[Volume]:
-    """The volumes of CephFS, which ``machine`` backs up."""
+    """The volumes in Ceph, which ``machine`` backs up."""
     claims = {i["metadata"]["uid"]: i for i in items if i["kind"] == "PersistentVolumeClaim"}
+    saved: list[ceph_files.Subvolume | ceph_images.Image] = [*ceph_files.subvolumes(items)]
+    saved += ceph_images.images(items)
     return [
         Volume(one.claim["namespace"], one.claim["name"], one.folder, machine, machine, claim)
-        for one in ceph_files.subvolumes(items)
+        for one in saved
         if (claim := claims.get(one.claim.get("uid")))
     ]
 

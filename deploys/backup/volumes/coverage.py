@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from deploys.backup.documents import saves_ceph
-from deploys.backup.programs import ceph_files
+from deploys.backup.programs import ceph_files, ceph_images
 from deploys.backup.programs.volume_records import FOLDER
 from deploys.backup.volumes.names import VOLUMES
 from homelab.site.model import Site
@@ -23,7 +23,7 @@ def uncovered(site: Site, volumes: Mapping[str, Mapping[str, Any]]) -> list[str]
         claim
         for claim, volume in volumes.items()
         if (site.backup.volumes and _is_in_saved_folder(volume["spec"]))
-        or (saves_ceph(site) and ceph_files.subvolumes([volume]))
+        or (saves_ceph(site) and (ceph_files.subvolumes([volume]) or ceph_images.is_saved(volume)))
     }
     return sorted(volumes.keys() - saved - {OWN})
 

@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 from deploys.backup.drift import coverage_findings
+from deploys.backup.programs import ceph_images
 from deploys.backup.programs.ceph_files import DRIVER
 from deploys.backup.volumes.coverage import uncovered
 from deploys.storage.drift import class_findings
@@ -105,7 +106,28 @@ def test_drift_names_both_and_exits_with_0():
 def test_drift_does_not_repeat_the_finding_about_ceph():
     facts = {"storage": read([volume(LONGHORN)], TWO[:1]), "ceph": Ceph(True, unsaved=("a/b",))}
     seen = view({"cp1": facts}, WITH_CEPH)
-    assert [*coverage_findings(seen), *class_findings(seen)] == []
+    assert [one.rule for one in coverage_findings(seen)] == ["ceph.no-backup"]
+
+
+@pytest.mark.parametrize(
+    ("attributes", "labels", "is_saved"),
+    [
+        ({}, {}, True),
+        ({"staticVolume": "true"}, {}, False),
+        ({"encrypted": "true"}, {}, False),
+        ({"imageName": "--help"}, {}, False),
+        ({}, {ceph_images.LABEL: "false"}, False),
+    ],
+)
+def test_a_block_volume_is_a_finding_only_if_the_backup_leaves_it_out(attributes, labels, is_saved):
+    about = {"pool": "block", "imageName": "csi-vol-1"} | attributes
+    block = volume({"csi": {"driver": ceph_images.DRIVER, "volumeAttributes": about}})
+    facts = {
+        "storage": read([block | {"metadata": {"labels": labels}}], TWO[:1]),
+        "ceph": Ceph(True, unsaved=("a/b",)),
+    }
+    found = [one.rule for one in coverage_findings(view({"cp1": facts}, WITH_CEPH))]
+    assert found == ([] if is_saved else ["ceph.no-backup"])
 
 
 def test_status_names_both_and_stays_healthy():

@@ -83,7 +83,7 @@ def test_cephfs_needs_a_backup_of_its_own():
     assert judge(WITH_CEPH, rack(), NOW).checks["volumes"].state == "ok"
     check = judge(WITH_CEPH, rack(stamps=stamps(more=())), NOW).checks["volumes"]
     assert check.state == "bad"
-    assert "CephFS" in check.text
+    assert "Ceph" in check.text
 
 
 FOR_ADVICE = ("tied", "verified", "claims", "out_of_service")  # no check needs them
