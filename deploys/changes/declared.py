@@ -8,11 +8,12 @@ from pathlib import PurePosixPath
 
 from deploys.changes.programs.items import Key
 from homelab.documents.document import Document, Layer
+from homelab.site.model import Machine
 
 
-def declared(layers: Iterable[Layer], packages: Iterable[str]) -> set[Key]:
+def declared(machine: Machine, layers: Iterable[Layer], packages: Iterable[str]) -> set[Key]:
     """Return the keys for :func:`deploys.changes.programs.compare.is_declared`."""
-    found = {("new package", name) for name in packages}
+    found = {("address", machine.address), *(("new package", name) for name in packages)}
     for layer in layers:
         found |= {("unit", name) for name in layer.units}
         found |= {("file", path) for path in layer.absent}

@@ -45,7 +45,7 @@ def findings(observed: Observed, others: Iterable[Finding]) -> Iterator[Finding]
         return
     own = [one for one in others if one.machine == observed.name and one.kind != "unknown"]
     named = {name: one.id for one in own for name in _names(one)}
-    keys = declared(observed.layers, observed.packages)
+    keys = declared(observed.machine, observed.layers, observed.packages)
     ours = {one for one in read.changes if is_declared((one.kind, one.name), Item(one.old), keys)}
     effects = [c for c in read.changes if c.name in named and c.kind in RULES and c not in ours]
     yield from (replace(_finding(observed.name, c), cause=named[c.name]) for c in effects)

@@ -41,7 +41,7 @@ class Writing(BaseStateCallback):
     def _begin(self, host: Host) -> None:
         run, machine = self.run, derived.machine(self.run.site, host.name)
         packages = run.subjects.needed_packages(run.site, machine, run.traits(machine).container)
-        keys = declared(run.subjects.layers_to_read(run, machine), packages)
+        keys = declared(machine, run.subjects.layers_to_read(run, machine), packages)
         begin = f"timeout 120 {CONFIG_RECORD_PROGRAM} begin {shlex.quote(lock.describe_holder())}"
         script = f"if [ -x {CONFIG_RECORD_PROGRAM} ]; then {begin}; else {MARK_AS_OLD}; fi"
         lock.release_before_leaving(host)

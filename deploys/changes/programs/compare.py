@@ -76,6 +76,8 @@ def is_declared(key: Key, old: Item, declared: Collection[Key]) -> bool:
     kind, name = key
     if kind == "file" and ".wants/" in name:
         return ("unit", os.path.basename(name)) in declared
+    if kind == "network" and name.startswith("address "):
+        return ("address", name.split()[1].partition("/")[0]) in declared
     return key in declared or (not old.value and (f"new {kind}", name) in declared)
 
 

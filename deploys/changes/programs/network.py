@@ -62,7 +62,8 @@ def _addresses() -> Iterator[str]:
 
 def _routes() -> Iterator[str]:
     for line in lines("ip", "-o", "route", "show", "table", "all"):
-        if _is_own(line) and not _LEARNED.search(line):
+        has_rule = line.startswith("default ") and " table " not in line and " pref " not in line
+        if _is_own(line) and not (has_rule or _LEARNED.search(line)):
             yield f"route {_STATES.sub('', _plain(line))}"
 
 

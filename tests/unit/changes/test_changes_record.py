@@ -176,6 +176,12 @@ def test_a_declared_file_is_left_to_its_own_rule(box):
     assert box.names(layers=layers) == ["/etc/new/other"]
 
 
+def test_the_declared_address_may_be_added_by_hand_as_after_a_new_router(box):
+    for last in (1, 2):
+        box.state["network", f"address 10.0.0.{last}/24 on bond0"] = Item("there")
+    assert box.names() == ["address 10.0.0.2/24 on bond0"]
+
+
 def test_what_another_finding_names_is_not_repeated(box):
     box.write("/etc/cron.d/job", "1")
     box.write("/etc/passwd", "alice\n", "a")
