@@ -91,6 +91,20 @@ def test_each_page_is_in_a_group():
     assert files - set(manual.pages().values()) == set()
 
 
+def test_a_word_of_one_title_opens_its_page():
+    assert Path(output("docs", "--path", "shutdown").strip()).stem == "patching"
+
+
+@pytest.mark.parametrize("page", ["readme", "drift"])
+def test_a_printed_link_works_from_any_folder(page, monkeypatch):
+    monkeypatch.setenv("HOMELAB_COMMAND", "homelab")
+    links = re.findall(r"\]\(([^)]*)\)", output("docs", page))
+    commands = {f"homelab docs {name}" for name in manual.pages()}
+    assert commands & {*links}
+    files = [one for one in links if one not in commands and not one.startswith(("#", "https:"))]
+    assert [one for one in files if not (one.startswith("/") and Path(one).exists())] == []
+
+
 @pytest.mark.parametrize(("word", "page"), [("NAS", "hosts"), ("bgp", "router")])
 def test_a_word_of_a_heading_leads_to_its_page(word, page):
     said = CliRunner().invoke(homelab, ["docs", word])
