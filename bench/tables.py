@@ -1,6 +1,6 @@
 """``python -m bench.tables NAME`` prints all figures of docs/results/NAME.json.
 
-Without a name, it writes the tables of docs/project/figures.md again.
+Without a name, it writes the tables of docs/project/figures.md and of the README again.
 """
 
 from __future__ import annotations
@@ -11,14 +11,14 @@ import re
 from pathlib import Path
 from statistics import median
 
-from bench import results, volumes
+from bench import headline, results, volumes
+from bench.headline import PATHS
 from bench.results import FOLDER
 from homelab_tools.probe.clients import FIXED_RATE
 from homelab_tools.probe.results import MAIN, NOT_SEEN_S, Fault, as_markdown, from_json, missed_aims
 
 PAGE = FOLDER.parent / "project/figures.md"
 CLIENTS = ("reads", FIXED_RATE, "writes", "ingress")
-PATHS = ("LoadBalancer", "Service", "DNS", "HTTPS", "ingress")  # to an application
 KEPT = "kept connections"  # four clients of its HTTPS URL
 
 
@@ -157,6 +157,7 @@ def main() -> None:
         print(details(FOLDER / f"{name}.json"))
     else:
         update()
+        headline.update()
 
 
 if __name__ == "__main__":
