@@ -41,7 +41,8 @@ def findings(observed: Observed, others: Iterable[Finding]) -> Iterator[Finding]
     A change that one of them names has it as its cause. If the owner accepts that cause, the change
     is shown, because a later edit of the same file would else stay hidden.
     """
-    if (read := observed.facts.changes) is None or observed.facts.survey is None:
+    read = observed.facts.changes
+    if read is None or read.changes is None or observed.facts.survey is None:
         return
     own = [one for one in others if one.machine == observed.name and one.kind != "unknown"]
     named = {name: one.id for one in own for name in _names(one)}
@@ -60,11 +61,10 @@ def findings(observed: Observed, others: Iterable[Finding]) -> Iterator[Finding]
     if rest := shown[MOST:]:
         more = f"{len(rest)} more changes are not listed, from {rest[0].name} to {rest[-1].name}"
         yield Finding("change.left-out", observed.name, f"changes @{_mark(rest)}", "", more)
-    for folder, why in read.left_out[:MOST]:
+    folders = read.left_out or ()
+    for folder, why in folders[:MOST]:
         words = f"new files in it are not looked for, because {why}"
-        more = f"; so it is in {len(read.left_out) - MOST} more folders" * (
-            len(read.left_out) > MOST
-        )
+        more = f"; so it is in {len(folders) - MOST} more folders" * (len(folders) > MOST)
         yield Finding("change.left-out", observed.name, folder, "", words + more)
 
 

@@ -35,8 +35,8 @@ class Change(Record):
 class ChangeList(Reading):
     """``as_found`` is the time of a first record that took an existing machine as it was."""
 
-    changes: tuple[Change, ...] = ()
-    left_out: tuple[tuple[str, str], ...] = ()  # folders, and why
+    changes: tuple[Change, ...] | None = None  # also before the first deploy that writes a record
+    left_out: tuple[tuple[str, str], ...] | None = None  # folders, and why
     as_found: datetime | None = None
 
 

@@ -16,6 +16,7 @@ from facts.balancer.vrrp import Vrrp
 from facts.ceph import CephState
 from facts.flux import FluxState
 from facts.host.apt import AptState
+from facts.host.changes import Changes
 from facts.host.hardware import Sensors
 from facts.host.kernel import KernelState
 from facts.host.modes import Modes
@@ -57,6 +58,7 @@ FOLDER = Path(__file__).parent / "captures"
 
 # Each fact, and the beginning of its captures' names.
 CAPTURES: dict[type[FactBase[Any]], tuple[str, ...]] = {
+    Changes: ("changes-",),
     ClusterState: ("cluster-",),
     RunningKubelets: ("configz-",),
     RbacState: ("rbac-",),
