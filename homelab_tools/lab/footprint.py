@@ -20,6 +20,7 @@ RESTLESS = re.compile(
     r"random/|/ns_last_pid|-nr$|/nr$|-state$|/dentry-|/inode-|netdev_budget_usecs|"
     r"nf_conntrack_count|/neigh/|stat_refresh|compact_memory|drop_caches|/route/flush|fs/quota/|"
     r"user/max_|sched_domain|/perf_event_max_sample_rate|/perf_cpu_time_max|/hung_task_detect_count"
+    r"|/tcp_fastopen_key"  # the kernel draws it for the first program that listens with Fast Open
 )
 # Mounts and control groups of a lab, its Docker, containerd and kubelets contain one of these.
 LAB_WORDS = ("homelab", "docker", "containerd", "kubepods", "/run/netns")
