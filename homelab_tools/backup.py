@@ -46,7 +46,7 @@ def save_volumes(site: Site) -> bool:
         for machine in derived.nodes(site)
     ]
     if plane := saves_ceph(site):
-        done.append(_do_job("volumes in CephFS", site, ssh.login_of(plane), timers.CEPH_VOLUMES))
+        done.append(_do_job("volumes in Ceph", site, ssh.login_of(plane), timers.CEPH_VOLUMES))
     return all(done)
 
 

@@ -19,7 +19,7 @@ from homelab.site import derived
 from homelab.site.model import Machine, Site
 from homelab.static_pods import FIND_STATIC_PODS
 from operations.etcd import etcdctl
-from operations.kubeadm import KUBECTL, SHARED_PKI
+from operations.kubeadm import KUBECTL, OWN_KUBECTL, SHARED_PKI
 
 COMMANDS = volumes.COMMANDS
 PACKAGE = f"{COMMANDS}/homelab_backup"
@@ -77,7 +77,8 @@ def settings(site: Site, machine: Machine) -> Settings:
     if site.backup is None or machine not in derived.control_planes(site):
         return found
     if machine == saves_ceph(site):
-        found = replace(found, ceph=tuple(ceph_words(KUBECTL)), idle_image=images.pause(site))
+        # Not through the VIP, whose move would cut the stream of an image.
+        found = replace(found, ceph=tuple(ceph_words(OWN_KUBECTL)), idle_image=images.pause(site))
     return replace(
         found,
         cluster_repository=repository(site.backup.repository, CLUSTER_FOLDER),

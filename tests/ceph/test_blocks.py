@@ -35,6 +35,8 @@ def world(tmp_path_factory):
         own = Settings("lab", "cp1", volumes_repository=repository)
         for one in documents.program_files(replace(own, ceph=tuple(ceph_words("kubectl")))):
             world.plane.does(f"cat | install -D -m {one.mode:o} /dev/stdin {one.path}", one.text)
+        sooner = "s/^ANSWER_S, MOUNT_S = 120/ANSWER_S, MOUNT_S = 30/"
+        world.plane.does(f"sed -i '{sooner}' {documents.PACKAGE}/ceph_files.py")
         world.plane.write(f"/etc/volumes/{FILE}", Credentials(("hunter2",)).to_json())
         world.plane.does(f"mkdir -p /var/lib/homelab; {RESTIC} init")
         yield world
@@ -186,6 +188,12 @@ def test_new_data_counts_once_it_is_accepted_and_a_small_volume_is_refused(disk)
     disk.back_up()
 
 
+def test_no_restore_is_planned_while_the_backup_runs(world, disk):
+    lock = "/var/lib/homelab/ceph-volumes/.homelab/lock"
+    plan = f"{PROGRAM} plan 9999-12-31 {disk.folder} {disk.claim} cp1"
+    assert "systemctl stop homelab-ceph-volumes" in world.plane.sh(f"flock {lock} {plan}").err
+
+
 def test_nothing_is_restored_under_a_pod(world, disk):
     disk.scribble()
     present = disk.digest()
@@ -199,6 +207,4 @@ def test_nothing_is_restored_while_a_lost_node_has_the_image_open(world, disk):
     present = disk.digest()
     watch = f"sleep 200 | rbd watch {disk.image}"
     world.machine.does(f"setsid sh -c '{watch}' >/dev/null 2>&1 & sleep 5")
-    sooner = "s/^ANSWER_S, MOUNT_S = 120/ANSWER_S, MOUNT_S = 20/"
-    world.plane.does(f"sed -i '{sooner}' {documents.PACKAGE}/ceph_files.py")
     assert ("is still open at" in disk.restore().err, disk.digest()) == (True, present)

@@ -25,6 +25,8 @@ DRIVER = f"{NAMESPACE}.rbd.csi.ceph.com"
 PREFIX = f"{ceph_files.PREFIX}block-"  # of the file in restic's snapshot
 LABEL = "homelab/backup"  # "false" on a PersistentVolume leaves it out
 PLACE = ("pool", "radosNamespace", "imageName")
+# Without a limit, an inactive placement group would cost all later volumes their backup.
+STREAM = ("--no-progress", "--rados-osd-op-timeout=600")
 CHUNK = 4 * 2**20  # the size of an image's objects
 
 
@@ -69,15 +71,17 @@ def images(items: Sequence[Mapping[str, Any]]) -> list[Image]:
     return found
 
 
-def command(settings: Settings, *words: str, stdin: bool = False) -> list[str]:
-    in_toolbox = settings.ceph[: settings.ceph.index("--")]
-    return [*in_toolbox, *["--stdin"] * stdin, "--", "rbd", *words]
+def _in_toolbox(settings: Settings, *words: str) -> list[str]:
+    """With WebSockets, kubectl gives up when its reader has paused for a minute, as restic may:
+    pingReadDeadline in client-go's tools/remotecommand/websocket.go."""
+    kubectl = settings.ceph[: settings.ceph.index("--")]
+    return ["env", "KUBECTL_REMOTE_COMMAND_WEBSOCKETS=false", *kubectl, "--stdin", "--", *words]
 
 
 def ask(settings: Settings, *words: str) -> str:
     """https://docs.ceph.com/en/latest/man/8/rbd/"""
     with explained(f"rbd {' '.join(words[:3])}"):
-        return run("timeout", str(ANSWER_S), *command(settings, *words))
+        return run("timeout", str(ANSWER_S), *_in_toolbox(settings, "rbd", *words))
 
 
 def ask_json(settings: Settings, *words: str) -> Any:
@@ -108,8 +112,13 @@ def frozen(settings: Settings, image: Image) -> Iterator[str]:
 
 
 def read(settings: Settings, spec: str, expected: int) -> Iterator[bytes]:
-    """Yield all bytes of an image or of its snapshot."""
-    export = command(settings, "export", "--no-progress", spec, "-")
+    """Yield all bytes of an image or of its snapshot.
+
+    The command stays until its input ends, because the end of its output may else be lost:
+    https://github.com/kubernetes/kubernetes/issues/60140
+    """
+    script = f'rbd export "$@" && {{ timeout {ANSWER_S} cat || :; }}'
+    export = _in_toolbox(settings, "sh", "-c", script, "sh", *STREAM, spec, "-")
     yield from output_of(export, f"rbd export {spec}", expected)
 
 
@@ -132,7 +141,7 @@ def write(settings: Settings, image: Image, chunks: Iterable[bytes], whole: int)
             yield struct.pack("<cQQ", b"z", start, min(CHUNK, whole - start))
         yield b"e"
 
-    words = command(settings, "import-diff", "--no-progress", "-", image.spec, stdin=True)
+    words = _in_toolbox(settings, "rbd", "import-diff", *STREAM, "-", image.spec)
     feed(words, f"rbd import-diff {image.spec}", records())
 
 
@@ -141,12 +150,15 @@ def output_of(
 ) -> Iterator[bytes]:
     """Yield a program's output. Raises Failure at its end unless that has the expected size."""
     with _started(words, what, env, stdout=subprocess.PIPE) as process:
+        assert process.stdin
         assert process.stdout
         count = 0
-        while chunk := process.stdout.read(CHUNK):
-            if (count := count + len(chunk)) > expected:
-                raise Failure(f"{what} gave more than {expected} bytes")
+        while chunk := process.stdout.read(min(CHUNK, expected - count)):
+            count += len(chunk)
             yield chunk
+        process.stdin.close()
+        if process.stdout.read(1):
+            raise Failure(f"{what} gave more than {expected} bytes")
     if count != expected:
         raise Failure(f"{what} gave {count} of {expected} bytes")
 
@@ -157,7 +169,7 @@ def feed(
     """Return what a program prints for this input. It never sees the end of an incomplete one."""
     with tempfile.TemporaryFile() as said:
         with (
-            _started(words, what, env, stdin=subprocess.PIPE, stdout=said) as process,
+            _started(words, what, env, stdout=said) as process,
             suppress(BrokenPipeError),  # its own message has the reason
         ):
             assert process.stdin
@@ -169,16 +181,14 @@ def feed(
 
 @contextmanager
 def _started(
-    words: Sequence[str],
-    what: str,
-    env: Mapping[str, str] | None,
-    stdout: int | IO[bytes],
-    stdin: int = subprocess.DEVNULL,
+    words: Sequence[str], what: str, env: Mapping[str, str] | None, stdout: int | IO[bytes]
 ) -> Iterator[subprocess.Popen[bytes]]:
     """Yield the process, and wait for it. If this one fails or is killed, it is killed too."""
     with tempfile.TemporaryFile() as errors:
         words = ("setpriv", "--pdeathsig=KILL", *words)
-        process = subprocess.Popen(words, stdin=stdin, stdout=stdout, stderr=errors, env=env)
+        process = subprocess.Popen(
+            words, stdin=subprocess.PIPE, stdout=stdout, stderr=errors, env=env
+        )
         try:
             yield process
             process.wait()

@@ -31,7 +31,7 @@ from .ceph_files import COMMAND, ELSEWHERE, UNSAVED, Subvolume
 from .plane import explained
 from .restic import Restic
 from .settings import Settings
-from .volume_records import Record, Volume, locked, saved_as
+from .volume_records import Record, Volume, is_locked, locked, saved_as
 from .volume_repository import read_back
 from .volume_snapshots import REPLACED, Copy, Wish
 
@@ -73,6 +73,9 @@ def main(settings: Settings, argv: list[str]) -> int:
     settings = replace(settings, volumes=work, run=work)
     restic = Restic(settings.volumes_repository)
     if args.command == "plan":
+        if is_locked(settings):  # the restore would wait for hours, with its pods down
+            stop = f"sudo systemctl stop homelab-{COMMAND}"
+            raise Failure(f"a backup or restore is running on {settings.machine}. Wait, or: {stop}")
         print(json.dumps([plan(settings, restic, wish) for wish in volumes.wishes(args)]))
         return 0
     ceph_files.own_mounts()
@@ -143,15 +146,15 @@ def back_up(settings: Settings, restic: Restic) -> None:
             print(f"{claim}: {error}", file=sys.stderr)
             codes[claim] = getattr(error, "code", 1)
 
-    for block in _blocks(settings):  # first, because they need no mount that could fail
-        with noting(block.claim):
-            ceph_blocks.back_up(restic, block)
     for system in sorted({one.attributes["fsName"] for one in found}):
         together = [one for one in found if one.attributes["fsName"] == system]
-        with ceph_files.mounted(settings, together[0]) as top:
+        with noting(f"CephFS:{system}"), ceph_files.mounted(settings, together[0]) as top:
             for volume in (CephVolume(settings, one, top) for one in together):
                 with noting(volume.claim):
                     _save(restic, volume)
+    for block in _blocks(settings):  # last, because each is read whole
+        with noting(block.claim):
+            ceph_blocks.back_up(restic, block)
     if codes:
         left = " ".join(codes)
         raise Failure(f"no complete backup on {settings.machine} of: {left}", min(codes.values()))

@@ -110,6 +110,18 @@ def names(settings: Settings) -> list[str]:
     )
 
 
+def is_locked(settings: Settings) -> bool:
+    """Return whether :func:`locked` would wait."""
+    try:
+        with (settings.volumes / PRIVATE / "lock").open() as lock:
+            fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return True
+    except FileNotFoundError:
+        pass
+    return False
+
+
 @contextmanager
 def locked(settings: Settings) -> Iterator[None]:
     """Wait until no other backup or restore of volumes runs on this machine."""

@@ -17,6 +17,7 @@ from .volume_snapshots import CONSISTENT, IN_USE, LEFTOVER, Copy, copies, to_for
 
 PARTS = 8  # so many weekly drills read all data once
 WHOLE = 20e9  # up to so many bytes in the volumes, each drill reads all
+LOCKED = "repository is already locked"
 PAUSES_S = (0, 5, 15, 40, 60, 180, 300)
 
 
@@ -24,7 +25,12 @@ def thin(settings: Settings) -> None:
     """Delete old snapshots that were made while pods wrote. The others wait for a drill."""
     restic = Restic(settings.volumes_repository)
     old = to_forget(copies(restic.snapshots(), settings), datetime.now(UTC))
-    _delete(restic, [one.id for one in old if IN_USE in one.tags])
+    try:
+        _delete(restic, [one.id for one in old if IN_USE in one.tags])
+    except Failure as failure:
+        if LOCKED not in str(failure):
+            raise
+        print("a backup of volumes still runs, so old snapshots wait for the next time")
 
 
 def drill(settings: Settings) -> None:
@@ -97,7 +103,7 @@ def when_unlocked(restic: Restic, work: Callable[[], None]) -> None:
         try:
             return work()
         except Failure as failure:
-            if "repository is already locked" not in str(failure):
+            if LOCKED not in str(failure):
                 raise
         time.sleep(pause)
         restic.unlock()

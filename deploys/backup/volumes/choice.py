@@ -101,6 +101,7 @@ class Database:
     size: int
     healthy: Sequence[str]
     instances: Mapping[str, Sequence[Volume]]
+    outside: Sequence[str] = ()  # its PVCs that the backup leaves out
 
     @staticmethod
     def parse(item: Mapping[str, Any], volumes: Sequence[Volume]) -> Database:
@@ -113,7 +114,10 @@ class Database:
                 instances.setdefault(label(volume, "instanceName"), []).append(volume)
         instances.pop("", None)
         healthy = status.get("instancesStatus", {}).get("healthy", ())
-        return Database(namespace, name, primary, item["spec"]["instances"], healthy, instances)
+        known = {volume.name for volume in volumes if volume.namespace == namespace}
+        outside = [claim for claim in status.get("healthyPVC", ()) if claim not in known]
+        size = item["spec"]["instances"]
+        return Database(namespace, name, primary, size, healthy, instances, outside)
 
     @property
     def volumes(self) -> list[Volume]:
@@ -209,6 +213,12 @@ def _check_restorable(request: Request, repair: Repair) -> None:
             f"{database}: PostgreSQL does not start on an empty volume. For an empty database, "
             f"delete it and apply its manifest again: kubectl -n {database.namespace} delete "
             f"clusters.postgresql.cnpg.io {database.name}"
+        )
+    if database.outside:
+        raise DeployError(
+            f"{database}: the backup leaves out its PVCs {', '.join(database.outside)}, which "
+            "would keep newer data than the restored instance. Remove the label homelab/backup "
+            "from their PersistentVolumes, or delete those instances"
         )
     if len(database.instances[repair.kept]) > 1 and not request.allow:
         raise DeployError(

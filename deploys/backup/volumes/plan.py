@@ -159,7 +159,8 @@ def _sources(choice: Choice, volume: Volume) -> list[Volume]:
     sources = [volume]
     for repair in choice.repairs:
         if list(repair.database.instances[repair.kept]) == [volume]:
-            sources += [other for other in repair.database.volumes if other != volume]
+            others = (other for other in repair.database.volumes if other != volume)
+            sources += [other for other in others if other.in_ceph == volume.in_ceph]
     return sources
 
 

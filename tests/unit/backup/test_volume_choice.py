@@ -132,3 +132,12 @@ def test_only_missing_folders_are_blocked(tmp_path):
         assert {path.name: path.is_dir() for path in tmp_path.iterdir()} == {
             "pvc-1_a_there": True, "pvc-2_a_unknown": True, "pvc-4_a_lost": False
         }  # fmt: skip
+
+
+def test_a_database_is_not_restored_beside_an_instance_that_the_backup_leaves_out():
+    volumes = find_volumes(SITE, instance(1, "w1"))
+    item = database("db-1", ["db-1", "db-2"])
+    item["status"]["healthyPVC"] = ["db-1", "db-2"]
+    request = Request.parse({"namespace": "all"})
+    with pytest.raises(DeployError, match="leaves out its PVCs db-2, which"):
+        choose(request, volumes, [], [Database.parse(item, volumes)])
