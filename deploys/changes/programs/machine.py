@@ -44,7 +44,9 @@ class Machine:
     is_older = staticmethod(software.is_older)
 
     def boot_id(self) -> str:
-        return text("/proc/sys/kernel/random/boot_id").strip()
+        """A container has the boot ID of its host, but each start has its own first process."""
+        started = text("/proc/1/stat").rpartition(")")[2].split()[19]
+        return f"{text('/proc/sys/kernel/random/boot_id').strip()} {started}"
 
     def is_dpkg_interrupted(self) -> bool:
         """Return whether dpkg's journal has entries, as after a power cut during its work."""
