@@ -26,6 +26,21 @@ vms_that_must_stay() {
 		esac
 	done
 }
+dns_pods() { # COMPARISON FORMAT: those on the node, or those on the others
+	$kubectl -n kube-system get pods -l k8s-app=kube-dns --field-selector="spec.nodeName$1$node" -o "$2"
+}
+dns_runs_elsewhere() {
+	dns_pods '!=' 'jsonpath={.items[*].status.conditions[?(@.type=="Ready")].status}' | grep -q True
+}
+# CoreDNS has no disruption budget, and earlier drains can leave all its pods on one node.
+move_one_dns_pod() {
+	# shellcheck disable=SC2046 # a list of words
+	set -- $(dns_pods '=' name)
+	if [ $# -lt 2 ] || dns_runs_elsewhere; then return; fi
+	$kubectl -n kube-system delete "$1" --wait=false >/dev/null || return
+	end=$(($(date +%s) + (seconds < 60 ? seconds : 60)))
+	until dns_runs_elsewhere || [ "$(date +%s)" -ge "$end" ]; do sleep 1; done
+}
 # shellcheck disable=SC2086 # a list of words
 output=$($kubectl wait --for=condition=Ready --timeout="${seconds}s" $others 2>&1) || refuse "$output"
 output=$(eval "$cordon" 2>&1) || refuse "$output"
@@ -38,6 +53,7 @@ for namespace in $friends; do
 	output=$($kubectl -n "${namespace#*/}" delete pods --field-selector="spec.nodeName=$node" \
 		--ignore-not-found --grace-period=30 --timeout="${seconds}s" 2>&1) || refuse "$output"
 done
+move_one_dns_pod || :
 # kubectl gives a pod up if a webhook fails once, and KubeVirt's may be among the pods that move.
 left=$seconds end=$(($(date +%s) + seconds))
 for _ in 1 2 3; do

@@ -4,12 +4,18 @@ The tests follow docs/operate/nodes.md and docs/recover/restore.md, and build on
 """
 
 import subprocess
+import time
 from ipaddress import IPv4Network
 
 import pytest
 
+from deploys.kubeadm.documents.components import DNS_NUMBER
+from homelab.site import derived
 from homelab_tools.lab.plan import GATEWAY, SUBNET
+from homelab_tools.probe.running import Running, command
+from operations.drain import drain_script, uncordon_script
 from tests.e2e.support import etcd, looking, maintenance, manual, sites
+from tests.e2e.support.application import PACE, Watched
 from tests.e2e.support.drift import SETTLED_S, until_clean
 from tests.e2e.support.fencing import until
 from tests.e2e.support.health import wait_until_healthy
@@ -59,6 +65,26 @@ def test_it_grows_to_three_with_the_same_address_and_the_same_pod(rig, lab):
     assert (lab.kubectl(POD), rig.access.name) == (pod, server.name)
     seen = until_clean(rig, SETTLED_S)
     assert (seen.findings, seen.changes) == ((), ())
+
+
+def test_a_drain_of_the_node_with_all_dns_pods_costs_no_lookup(rig, lab):
+    pods = "-n kube-system get pods -l k8s-app=kube-dns"
+    ready = """'jsonpath={.items[*].status.conditions[?(@.type=="Ready")].status}'"""
+    lab.kubectl("cordon cp1 cp2")
+    lab.kubectl("-n kube-system delete pods -l k8s-app=kube-dns")
+    lab.wait_for(f"{pods} -o {ready}", "True True")
+    lab.kubectl("uncordon cp1 cp2")
+    assert lab.kubectl(f"{pods} -o jsonpath={{..nodeName}}") == "cp3 cp3"
+    server, name = derived.service_address(rig.site, DNS_NUMBER), "kubernetes.default.svc"
+    probe = command("dns", server, f"{name}.{rig.site.kubernetes.dns_domain}", *PACE)
+    with Running({"DNS": rig.on_network_of("cp1", probe)}, rig.folder / "drain") as running:
+        time.sleep(3)
+        began = time.monotonic()
+        rig.root("cp1", drain_script("cp3", ["cp1", "cp2"], 120), 180)
+        time.sleep(5)
+        seen = Watched(running).bad(began, time.monotonic() - 1.1)["DNS"]
+    rig.root("cp1", uncordon_script("cp3"))
+    assert (seen.bad, seen.attempts > 30) == (0, True)
 
 
 def test_it_survives_the_loss_of_its_first_machine(rig, lab):
