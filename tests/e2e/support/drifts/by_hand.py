@@ -72,7 +72,7 @@ MORE = (
      "ip rule del priority 50"),
     ("qdisc-eth0",
      "tc qdisc add dev eth0 root tbf rate 100mbit burst 1mb latency 50ms",
-     "tc qdisc del dev eth0 root"),
+     "tc qdisc del dev eth0 root; ip link set eth0 txqueuelen 0"),  # a qdisc raises it
     ("etc-ssh-sshd_config-@",
      r"printf 'Match Address 10.0.0.0/8\n  PasswordAuthentication yes\n' >> /etc/ssh/sshd_config",
      "sed -i '/^Match Address 10/,$d' /etc/ssh/sshd_config"),
