@@ -11,6 +11,7 @@ import pytest
 
 from deploys.kubeadm.documents.components import DNS_NUMBER
 from homelab.site import derived
+from homelab_tools.lab import plan
 from homelab_tools.lab.plan import GATEWAY, SUBNET
 from homelab_tools.probe.running import Running, command
 from operations.drain import drain_script, uncordon_script
@@ -26,6 +27,7 @@ pytestmark = pytest.mark.long
 
 KUBECTL = "kubectl --kubeconfig=/etc/kubernetes/admin.conf --request-timeout=5s"
 POD = "-n diary get pods -o jsonpath={..uid}{..restartCount}"
+NAS = plan.machines()[plan.CONTROL_PLANES]
 NEW = IPv4Network("10.79.0.0/24")
 OLD_PREFIX, NEW_PREFIX = (str(net[0]).removesuffix("0") for net in (SUBNET, NEW))
 
@@ -41,6 +43,8 @@ def deployed(rig, name, **options):
 
 @pytest.fixture(scope="module")
 def lab(rig):
+    """The lab's worker is no node, but the NAS."""
+    rig.changes["HOMELAB_WORKERS"] = "0"
     return Storage(rig)
 
 
@@ -105,7 +109,7 @@ def test_a_restore_moves_objects_and_volumes_to_the_subnet_of_a_new_router(rig, 
         assert done.returncode == 0, done.stderr
         return done.stdout.strip()
 
-    rig.changes["HOMELAB_BACKUP"] = f"sftp:vagrant@{rig.address('cp3')}:/home/vagrant/backup"
+    rig.changes["HOMELAB_BACKUP"] = f"sftp:vagrant@{NAS.address}:/home/vagrant/backup"
     both = f"network=_lab.network.replace(admin_cidrs=(*_lab.network.admin_cidrs, '{NEW}'))"
     opened = sites.changed(rig, "opened", both)
     deployed(rig, "opened", inventory=opened)
@@ -115,9 +119,9 @@ def test_a_restore_moves_objects_and_volumes_to_the_subnet_of_a_new_router(rig, 
         ip address add {NEW[1]}/24 dev $device; ip address del {GATEWAY}/24 dev $device"""
     subprocess.run(["sh", "-c", router], check=True)
     at_console, restore = manual.commands("recover/restore.md", "Change the VIP or the subnet")
-    for name in rig.nodes:
-        own = at_console.replace("192.168.20.11", moved(rig.address(name))).replace("bond0", "eth0")
-        console(name, own.replace("192.168.20.", NEW_PREFIX))
+    for one in (*rig.site.machines, NAS):
+        own = at_console.replace("192.168.20.11", moved(one.address)).replace("bond0", "eth0")
+        console(one.name, own.replace("192.168.20.", NEW_PREFIX))
 
     site = rig.site
     ranges = ("subnet", "gateway", "load_balancer_range", "dhcp_range")

@@ -245,7 +245,7 @@ _ALL = (
           {"HOMELAB_WORKERS": "1", "HOMELAB_DMZ": "cp1"}),
     Suite("growth", "Kubernetes 1.37 on one machine, then on three, and then behind a new router",
           _tests("e2e", ["p_growth"]), (*LONG, CILIUM),
-          (*CONTAINERS, "platform", "docs/recover/restore.md"), {"HOMELAB_WORKERS": "0"}),
+          (*CONTAINERS, "platform", "docs/recover/restore.md"), {"HOMELAB_WORKERS": "1"}),
     Suite("owner", "the installed command: init, deploy, drift --fix, patch, off, status",
           _tests("e2e", ["e_owner"]), (*LONG, BRIDGE, "--wheel"),
           (*CONTAINERS, "pyproject.toml", "docs/operate/own-deploys.md", "tests/own_deploys.py"),
