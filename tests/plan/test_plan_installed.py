@@ -1,6 +1,7 @@
 """The toolkit, installed from a git URL, in a folder of the user's."""
 
 import json
+import re
 import shutil
 
 import pytest
@@ -31,7 +32,9 @@ def user(tmp_path, rack, monkeypatch):
 def test_an_installation_from_git_needs_no_clone(user, tmp_path):
     """One test, because each of pytest's workers would install again."""
     assert user.output("homelab --version") == f"homelab {VERSION}\n"
-    assert user.output("homelab docs backup") == (REPO / "docs/recover/backup.md").read_text()
+    shown, page = user.output("homelab docs backup"), (REPO / "docs/recover/backup.md").read_text()
+    assert "[Volumes](homelab docs volumes)" in shown
+    assert re.split(r"\]\([^)]*\)", shown) == re.split(r"\]\([^)]*\)", page)
     finds_the_starter(user)
     writes_a_timer(user)
     assert "uv pip install --python '" in user.run("homelab lab up").stderr  # its extra is missing
