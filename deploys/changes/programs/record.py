@@ -24,6 +24,7 @@ SALT, BOOT, WRITTEN, AS_FOUND, WRITER = (
 )
 AFTER = "after "  # before a kind: a change without a time of its own came after this one
 LONGEST_RUN_S = 6 * 3600
+ROLLBACK = "homelab-network-back"  # the timer of deploys/networking/programs/network_trial.sh
 USAGE = "usage: config-record report | start | begin WRITER | end WRITER | boot"
 
 
@@ -120,7 +121,7 @@ class Record:
         if not is_settled:
             kinds &= {*ON_DISK}
         # A network change that was not confirmed is about to be rolled back.
-        if is_dpkg or os.path.exists("/run/systemd/transient/homelab-network-back.timer"):
+        if is_dpkg or os.path.exists(f"/run/systemd/transient/{ROLLBACK}.timer"):
             kinds -= {"network", "nic", "mount"}
         latest = before[WRITER].since + LONGEST_RUN_S
         before |= {key: item for key, item in now.items() if item.since > latest}

@@ -95,17 +95,17 @@ def _oddity(unit: dict[str, str]) -> str:
     return "enabled, but stopped" if is_stopped and file == "enabled" else ""
 
 
-def passwords(root: str = "") -> Items:
+def passwords() -> Items:
     """Return where sshd accepts passwords: for all, or else in which Match blocks.
 
     With PAM, keyboard-interactive asks for the password too: sshd_config(5).
     """
     names = ("passwordauthentication", "kbdinteractiveauthentication")
-    general = lines("sshd", "-T", "-f", f"{root}/etc/ssh/sshd_config")
+    general = lines("sshd", "-T")
     if any(f"{name} yes" in general for name in names):
         return {("password", GENERAL): Item("on")}
     found = {("password", GENERAL): Item("off")}
-    for path in (f"{root}/etc/ssh/sshd_config", *glob.glob(f"{root}/etc/ssh/sshd_config.d/*.conf")):
+    for path in ("/etc/ssh/sshd_config", *glob.glob("/etc/ssh/sshd_config.d/*.conf")):
         block = ""
         for line in text(path).splitlines():
             name, *words = line.partition("#")[0].replace("=", " ", 1).split() or [""]
