@@ -11,8 +11,8 @@ import time
 
 import pytest
 
+from deploys.failover.documents import SERVICE
 from deploys.health.documents import NAMESPACE
-from deploys.kubeadm.documents.components import POD_PIDS
 from facts.layer import APPLIED
 from homelab_tools.lab.paths import REPO
 from tests import releases
@@ -27,14 +27,9 @@ from tests.e2e.support.waiting import Condition, wait_for
 
 pytestmark = pytest.mark.long
 
-RELEASE = "3d8a122b"
-# The restarts that the changelog names: of units, and of containers as POD/CONTAINER.
-OF_NODES = {"kubelet.service"}
-OF_CONTROL_PLANES = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
-OF_HUBBLE = "hubble-ui-"
+RELEASE = "30a72dd1"
 # A reload leaves the unit's main process, but systemd logs it.
 LOGGED = "journalctl --sync; journalctl -q _PID=1 UNIT={}.service"
-API_PROBES = ("vip", "reads", "writes")
 
 
 @pytest.fixture(scope="module")
@@ -53,19 +48,15 @@ def released(rig, tmp_path_factory):
         )  # fmt: skip
         (rig.folder / "release.log").write_text(done.stderr)
         assert done.returncode == 0, done.stderr[-5000:]
-        assert modes(rig, rig.nodes[0]) == ["644", "644"]  # so the release's code has run
+        assert fast_failover(rig) == {"inactive"}  # so the release's code has run
         rig.root(rig.control_planes[0], "systemctl start homelab-backup", timeout=300)
-        # The release does this too, if both pods have started on one node.
-        rollout = "kubectl --kubeconfig=/etc/kubernetes/admin.conf -n kube-system rollout"
-        for verb in ("restart", "status"):
-            rig.root(rig.control_planes[0], f"{rollout} {verb} deployment/coredns", timeout=300)
         wait_until_healthy(rig)
         yield
 
 
-def modes(rig, name):
-    files = "/etc/systemd/system/kubelet.service.d/10-kubeadm.conf /var/lib/kubelet/config.yaml"
-    return rig.root(name, f"stat -c %a {files}").split()
+def fast_failover(rig):
+    state = f"systemctl is-active {SERVICE} || :"
+    return {rig.root(name, state).strip() for name in rig.control_planes}
 
 
 def running(rig):
@@ -115,25 +106,16 @@ def update(rig, released):
     return changes(runs[0]).made, changed, measured
 
 
-def test_each_machine_has_one_turn(rig, update):
+def test_no_machine_is_interrupted(update):
     made, _, _ = update
-    assert {machine for step, machine in made if step.startswith("Rolling:")} == set(rig.nodes)
-    assert {step for step, _ in made if "hands over" in step} <= {
-        f"Rolling: {name} hands over clients" for name in rig.control_planes
-    }
-    loud = ("Network:", "Balancers: HAProxy", "Balancers: keepalived", "Runtime:")
+    loud = ("Rolling:", "Network:", "Balancers: HAProxy", "Balancers: keepalived", "Runtime:")
+    assert made
     assert [step for step, _ in made if step.startswith(loud)] == []
 
 
-def test_exactly_the_restarts_of_the_changelog_happen(rig, update):
+def test_no_service_or_pod_restarts(update):
     _, changed, _ = update
-    named = {(name, unit) for name in rig.nodes for unit in OF_NODES}
-    named |= {(n, f"{one}-{n}/{one}") for n in rig.control_planes for one in OF_CONTROL_PLANES}
-    hubble = {key for key in changed if key[1].startswith(OF_HUBBLE)}
-    dns = {key for key in changed if key[1].startswith("coredns-")}
-    assert changed - hubble - dns == named
-    assert dns
-    assert bool(hubble) == (rig.site.kubernetes.hubble and rig.site.kubernetes.hubble_ui)
+    assert changed == set()
 
 
 def test_no_write_is_lost(update):
@@ -142,24 +124,15 @@ def test_no_write_is_lost(update):
     assert not [verdict for verdict in measured.verdicts if verdict.faults]
 
 
-def test_only_requests_to_the_api_fail_and_only_for_a_moment(update):
-    """An API server that restarts ends the requests that are under way. The limit is that of an
-    upgrade."""
+def test_no_request_fails(update):
     _, _, measured = update
     assert all(tally.attempts for tally in measured.failed.values())
-    assert {name for name, tally in measured.failed.items() if tally.failed} <= {*API_PROBES}
-    assert max(measured.outages[name].seconds for name in API_PROBES) <= 1.0
+    assert {name for name, tally in measured.failed.items() if tally.failed} == set()
     assert measured.vip_moves == 0
 
 
-def test_each_kubelet_runs_with_the_new_settings(rig, update):
-    kubectl = "kubectl --kubeconfig=/etc/kubernetes/admin.conf"
-    for name in rig.nodes:
-        ask = f"{kubectl} get --raw /api/v1/nodes/{name}/proxy/configz"
-        settings = json.loads(rig.root(rig.control_planes[0], ask))["kubeletconfig"]
-        assert settings["podPidsLimit"] == POD_PIDS
-        assert "memory" in settings["systemReserved"]
-        assert modes(rig, name) == ["600", "600"]
+def test_fast_failover_runs(rig, update):
+    assert fast_failover(rig) == {"active"}
 
 
 def test_drift_is_clean(rig, update):

@@ -240,7 +240,7 @@ _ALL = (
              code=(*CONTAINERS, "docs/lab/exercises.md")),
     _cluster("upgrade", "to the next Kubernetes under load, and its failures", "a_upgrade",
              options=(*LONG, BRIDGE)),
-    Suite("update", "a cluster of 3d8a122b gets the present toolkit: only the named restarts",
+    Suite("update", "a cluster of 0.4.0 gets the present toolkit, and nothing restarts",
           _tests("e2e", ["e_update"]), (*LONG, BRIDGE), CONTAINERS,
           {"HOMELAB_WORKERS": "1", "HOMELAB_DMZ": "cp1"}),
     Suite("growth", "Kubernetes 1.37 on one machine, then on three, and then behind a new router",
