@@ -61,7 +61,7 @@ def run_as_root(session: nox.Session, *words: str) -> None:
     token = ["--preserve-env=GITHUB_TOKEN"] if "GITHUB_TOKEN" in os.environ else []  # not in argv
     sudo = [] if os.geteuid() == 0 else ["sudo", *token, "env", path, *kept]
     python = str(Path(session.virtualenv.bin) / "python")
-    session.run(*sudo, python, *words, external=True, env={"PYTHONPATH": str(REPO)})
+    session.run(*sudo, python, *words, external=True, env={"PYTHONPATH": str(REPO)}, log=False)
 
 
 def run_python(session: nox.Session, *words: str) -> None:
@@ -167,7 +167,7 @@ def metal(session: nox.Session) -> None:
 
 @nox.session(default=False)
 def lab(session: nox.Session) -> None:
-    """Create a lab and deploy; -- up|deploy|status|ssh|logs|kill|start|freeze|cut|heal|down …"""
+    """Create a lab and deploy; -- demo|up|deploy|status|ssh|logs|kill|start|cut|heal|down …"""
     install(session, "lab")
     run_as_root(session, "-m", "homelab_tools.lab", *session.posargs)
 

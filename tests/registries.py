@@ -17,12 +17,12 @@ IMAGE = "team/app:1"
 class Registry:
     """Its files are in ``folder``. The caller starts ``argv``."""
 
-    def __init__(self, folder, address, port, with_login=False):
+    def __init__(self, folder, address, port, with_login=False, name=""):
         folder.mkdir(parents=True)
         self.folder, self.server, self.certificate = folder, f"{address}:{port}", folder / "tls.crt"
         run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
              "-nodes", "-days", "1", "-subj", f"/CN={folder.name}",
-             "-addext", f"subjectAltName=IP:{address}",
+             "-addext", f"subjectAltName=IP:{address}" + (name and f",DNS:{name}"),
              "-out", self.certificate, "-keyout", folder / "tls.key"])  # fmt: skip
         # https://distribution.github.io/distribution/about/configuration/
         tls = {"certificate": str(self.certificate), "key": str(folder / "tls.key")}

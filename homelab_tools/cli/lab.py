@@ -16,6 +16,7 @@ from homelab_tools.lab.options import ABOUT, FAULTS, FILES, LEG_FAULTS
 from homelab_tools.lab.paths import default_name
 
 EXAMPLE = """homelab lab
+homelab lab demo
 homelab lab kill cp1
 homelab lab run -- homelab status
 homelab lab down"""
@@ -55,6 +56,7 @@ _size = options(
     value("--files", "FOLDER", f"Y{FILES[1:]}."),
     value("--like", "INVENTORY", "Copy this inventory's cluster, with the same machine names."),
     value("--suite", SUITES, f"The VMs' Debian release; default: {SUITES[0]}."),
+    click.option("--sealed", is_flag=True, default=None, help="The nodes reach no registry."),
 )
 
 
@@ -84,6 +86,7 @@ _add("deploy", "deploy the cluster", click.argument("options", nargs=-1, metavar
 _add("load", "copy your files to the nodes", click.argument("folder", required=False),
      more=f"FOLDER: {FILES}.")
 _add("status", "machines, VIP, etcd, nodes, health")
+_add("demo", "cut a node's power, and watch an application's requests")
 _add("ssh", "a shell on a machine, or a command", _machine,
      click.argument("words", nargs=-1, metavar="[COMMAND]", callback=_after_dashes),
      allow_interspersed_args=False)

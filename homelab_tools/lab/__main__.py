@@ -12,6 +12,7 @@ from homelab.site import SiteError, load_site
 from homelab_tools import exits, sudo
 from homelab_tools.lab import (
     conformance,
+    demo,
     deploy,
     extra,
     given,
@@ -23,6 +24,7 @@ from homelab_tools.lab import (
     status,
     system,
     twin,
+    workstation,
 )
 from homelab_tools.lab.access import Settings
 from homelab_tools.lab.errors import LabError
@@ -62,6 +64,14 @@ def twin_inventory(args: argparse.Namespace) -> str:
     return str(Path(args.like).resolve()) if args.like else settings.like if settings else ""
 
 
+def wants_pulls(args: argparse.Namespace) -> bool:
+    """Whether the nodes pull through the workstation: in a new, plain lab, and until --sealed."""
+    if args.sealed or args.like or args.daemon == "machine":
+        return False
+    settings = Settings.read(Paths(args.name).machines_file)
+    return settings.pulls if settings else True
+
+
 def run_command(args: argparse.Namespace) -> int:
     """Run one command; return the exit code."""
     command = args.command
@@ -78,9 +88,12 @@ def run_command(args: argparse.Namespace) -> int:
             cni=args.cni,
             runtime=args.runtime,
             folder=args.files,
+            with_pulls=wants_pulls(args),
         )
         if command is None:
             deploy_and_load(lab, args.files)
+        else:
+            workstation.reopen(lab)
         return 0
     return run_lab_command(provider.open_lab(args.name), args)
 
@@ -89,8 +102,11 @@ def deploy_and_load(lab: Lab, folder: str | None, *options: str) -> None:
     """Deploy, then copy the user's files: images need a runtime."""
     files = given.find(folder, lab.paths)
     deploy.deploy(lab, *options)
-    if files and deploy.DRY not in options:
+    if deploy.DRY in options:
+        return
+    if files:
         load.load(lab, files)
+    workstation.welcome(lab)
 
 
 def run_lab_command(lab: Lab, args: argparse.Namespace) -> int:
@@ -104,8 +120,10 @@ def run_lab_command(lab: Lab, args: argparse.Namespace) -> int:
         load.load(lab, files)
     elif command == "status":
         text, code = status.read(lab)
-        print(text)
+        print("\n".join([text, *workstation.summary(lab)]))
         return code
+    elif command == "demo":
+        return demo.demo(lab)
     elif command == "ssh":
         return subprocess.run(lab.ssh_argv(args.machine, *args.words), check=False).returncode
     elif command == "logs":

@@ -35,6 +35,7 @@ class Settings:
     accel: str = ""  # QEMU's accelerator for the VMs: "kvm" or "tcg"
     suite: str = SUITE  # the machines' Debian release
     like: str = ""  # the inventory whose twin the lab is; "" if it is no twin
+    pulls: bool = False  # the nodes pull images through the workstation
 
     def write(self, path: Path, more: dict[str, object]) -> None:
         """Write the settings, and `more` for the Vagrantfile."""
@@ -62,6 +63,7 @@ class Settings:
             data.get("accel", cls.accel),
             data.get("suite", cls.suite),
             data.get("like", cls.like),
+            data.get("pulls", cls.pulls),
         )
 
 

@@ -1,17 +1,21 @@
 """Run the project's deploy on the lab's machines, in the lab's network."""
 
 import json
+import os
 import subprocess
 import sys
 import time
 from pathlib import Path
 
 from homelab import hints, installation
+from homelab.site.model import Site
 from homelab_tools import pyinfra_process, sudo
+from homelab_tools.lab import twin
 from homelab_tools.lab.errors import LabError
 from homelab_tools.lab.faults import Lab
 from homelab_tools.lab.paths import REPO, default_name, ssh_key, working_folder
 from homelab_tools.lab.progress import say
+from homelab_tools.screens import log
 
 INVENTORY = "inventories/lab.py"
 CLUSTER = "deploys/cluster.py"
@@ -42,12 +46,28 @@ def environment(lab: Lab) -> dict[str, str]:
     }
 
 
+def declare(lab: Lab) -> Site:
+    """Return the site that the lab's inventory declares."""
+    before = dict(os.environ)
+    os.environ.update(environment(lab))
+    site = twin.of_environment()
+    for name in ("HOMELAB_LAB", hints.COMMAND_VARIABLE):  # the user pastes hints outside of the lab
+        os.environ.pop(name, None)
+        os.environ.update({name: before[name]} if name in before else {})
+    return site
+
+
+def kubectl(lab: Lab, words: str, failure: str, stdin: str = "", timeout: float = 60) -> str:
+    """Run kubectl on the first control plane node, and return its output, or raise ``failure``."""
+    plane = next(machine.name for machine in lab.machines() if "control-plane" in machine.roles)
+    done = lab.ssh(plane, f"{KUBECTL} {words}", timeout, stdin)
+    if done.returncode:
+        raise LabError(failure, done.stderr.strip(), f"see its state: {lab.command('status')}")
+    return done.stdout
+
+
 def pyinfra(lab: Lab, deploy: str, *options: str) -> list[str]:
     """pyinfra's command line for a deploy."""
-    if hints.program() and deploy == CLUSTER and {*options} <= {DRY}:
-        return lab.nsenter(
-            [*pyinfra_process.deploy(installation.FILES / INVENTORY, deploy), *options]
-        )
     # with "-y" pyinfra plans nothing, so a preview would be empty
     words = (deploy, *([] if DRY in options else ["-y"]), *options)
     if installation.IS_CLONE:
@@ -57,7 +77,8 @@ def pyinfra(lab: Lab, deploy: str, *options: str) -> list[str]:
 
 def make_folder() -> None:
     """If root owned .homelab/, the user's own deploy of the rack could not write there."""
-    sudo.make_users_folder(working_folder() / ".homelab")
+    for folder in (log.FOLDER.parent, log.FOLDER):
+        sudo.make_users_folder(working_folder() / folder)
 
 
 def timings(lab: Lab) -> Path:
@@ -81,11 +102,14 @@ def deploy(lab: Lab, *options: str, takes: str = "") -> None:
     say(f"deploy ({takes})")
     make_folder()
     started = time.monotonic()
+    argv, variables = pyinfra(lab, CLUSTER, *options), environment(lab)
+    if {*options} <= {DRY}:  # no option is for pyinfra itself, so the short screen will do
+        words = ("deploy", f"--inventory={installation.FILES / INVENTORY}", "-y", *options)
+        argv = lab.nsenter([*installation.python("homelab_tools.cli"), *words])
+        if not hints.program():
+            variables[hints.COMMAND_VARIABLE] = f"{lab.command('run')} -- homelab"
     done = subprocess.run(
-        pyinfra(lab, CLUSTER, *options),
-        env={**pyinfra_process.environment(), **environment(lab)},
-        cwd=working_folder(),
-        check=False,
+        argv, env=pyinfra_process.environment() | variables, cwd=working_folder(), check=False
     )
     took = f"{time.monotonic() - started:.0f} s"
     if done.returncode != 0:

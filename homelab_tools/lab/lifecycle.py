@@ -24,7 +24,10 @@ from homelab_tools.lab import (
     name_server,
     netns,
     plan,
+    ports,
     provider,
+    pulls,
+    relay,
     root,
     system,
     twin,
@@ -156,12 +159,14 @@ def up(
     cni: str | None = None,
     runtime: bundles.Runtime | None = None,
     folder: str | None = None,
+    with_pulls: bool = False,
 ) -> Lab:
     """Create the lab, or its missing machines, and wait until all answer SSH.
 
     `asked` is the provider; None: see :func:`choose_provider`. `suite` is the Debian release of new
     VMs; None: the same as the existing ones. `like`, `cni` and `runtime`: see :func:`stack`.
-    `folder` has the user's programs and images: see :func:`given.find`.
+    `folder` has the user's programs and images: see :func:`given.find`. `with_pulls` lets node
+    containers pull images through the workstation.
     """
     system.require_x86()
     paths = Paths(name)
@@ -174,7 +179,7 @@ def up(
         release = suite or (before.suite if before else debian.SUITE)
         lab = _start_vms(paths, wanted, release, runs, like, files)
     elif suite in (None, debian.SUITE):
-        lab = _start_containers(paths, wanted, machines_own, runs, like, files)
+        lab = _start_containers(paths, wanted, machines_own, runs, like, files, with_pulls)
     else:
         raise LabError(f"node containers can't run {suite}", "", "add --provider libvirt")
     bundles.record_use(paths, lab.settings.bundle if lab.settings else "")
@@ -207,6 +212,7 @@ def _start_containers(
     runs: Stack,
     like: str,
     files: given.Given | None,
+    with_pulls: bool,
 ) -> Lab:
     bundle, bare = artefacts(runs, files=files)
     if files:
@@ -223,9 +229,10 @@ def _start_containers(
         create_containers.make_network(daemon)
         if not machines_own:
             name_server.start(paths)
-        create_containers.describe(
-            paths, Settings(tag, wanted, str(bundle.folder), machines_own, like=like)
-        )
+        (relay.start if with_pulls else relay.stop)(pulls.MODULE, paths)
+        folder = str(bundle.folder)
+        settings = Settings(tag, wanted, folder, machines_own, like=like, pulls=with_pulls)
+        create_containers.describe(paths, settings)
         lab = Containers(paths.name)
         create_containers.bring_up(lab)
     return lab
@@ -265,6 +272,8 @@ def down(name: str) -> None:
 
 def _stop_machines(lab: Lab) -> None:
     """End the machines and the lab's servers, and VMs of an earlier lab of the same name."""
+    for module in (ports.MODULE, pulls.MODULE):
+        relay.stop(module, lab.paths)
     if not lab.machines_own:
         vms.end_processes(Vms(lab.name))
     if isinstance(lab, Containers):

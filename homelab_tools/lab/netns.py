@@ -1,13 +1,15 @@
 """The lab's network namespace. It contains the lab's bridge, machines and controller only."""
 
 import contextlib
+import ctypes
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from homelab_tools.lab.shell import run
 
 RUN = Path("/run/netns")
+CLONE_NEWNET = 0x40000000
 
 
 def exists(name: str) -> bool:
@@ -68,3 +70,25 @@ def prefix(name: str) -> list[str]:
 def inside(name: str, argv: Sequence[str]) -> list[str]:
     """The command line that runs `argv` in the namespace."""
     return [*prefix(name), *argv]
+
+
+def enter(namespace: Path) -> None:
+    """Move the calling thread, and the threads and processes that it starts, into a namespace.
+
+    Uses setns(2), because os.setns exists only from Python 3.12 on.
+    """
+    libc = ctypes.CDLL(None, use_errno=True)
+    with namespace.open() as file:
+        if libc.setns(file.fileno(), CLONE_NEWNET) != 0:
+            raise OSError(ctypes.get_errno(), f"can't enter {namespace}; are you root?")
+
+
+@contextlib.contextmanager
+def entered(namespace: Path) -> Iterator[None]:
+    """Enter a namespace as :func:`enter` does, and go back afterwards."""
+    with Path("/proc/thread-self/ns/net").open() as home:
+        enter(namespace)
+        try:
+            yield
+        finally:
+            enter(Path(f"/proc/self/fd/{home.fileno()}"))

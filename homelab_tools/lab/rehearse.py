@@ -6,7 +6,6 @@ The twin is a lab of its own, with the present version of the site. After a fail
 """
 
 import json
-import os
 import sys
 import time
 from argparse import Namespace
@@ -14,7 +13,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from homelab.hints import COMMAND_VARIABLE, hint
+from homelab.hints import hint
 from homelab.site import SiteError, load_site
 from homelab.site.model import Site
 from homelab.versions import parse
@@ -32,6 +31,7 @@ from homelab_tools.lab import (
 )
 from homelab_tools.lab.access import Settings
 from homelab_tools.lab.bundles import Runtime
+from homelab_tools.lab.deploy import declare
 from homelab_tools.lab.errors import LabError
 from homelab_tools.lab.faults import Lab
 from homelab_tools.lab.newer import newer_bundle
@@ -105,34 +105,18 @@ def rehearse(site: Site, inventory: str, wanted: str, cni: str | None) -> bool:
     return not failure
 
 
-def declare(lab: Lab) -> Site:
-    """The site that the lab's inventory declares."""
-    before = dict(os.environ)
-    os.environ.update(deploy.environment(lab))
-    site = twin.of_environment()
-    for name in ("HOMELAB_LAB", COMMAND_VARIABLE):  # the user pastes hints outside of the lab
-        os.environ.pop(name, None)
-        os.environ.update({name: before[name]} if name in before else {})
-    return site
-
-
 def start_workload(lab: Lab, site: Site) -> str:
     """Create what the probes use: a Service, and a namespace to write to. Returns its address."""
     names = (workload.NAMESPACE, writes.NAMESPACE)
     namespaces = [{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": n}} for n in names]
     items = [*namespaces, workload.pods(site), workload.service(site)]
     wanted = json.dumps({"apiVersion": "v1", "kind": "List", "items": items})
-    plane = next(m.name for m in lab.machines() if "control-plane" in m.roles)
-    of = f"-n {workload.NAMESPACE}"
-    for command in (
-        f"{deploy.KUBECTL} apply -f -",
-        f"{deploy.KUBECTL} {of} rollout status daemonset/{workload.NAME} --timeout=120s",
-        f"{deploy.KUBECTL} {of} get service {workload.NAME} -o 'jsonpath={{.spec.clusterIP}}'",
-    ):
-        done = lab.ssh(plane, command, timeout=150, stdin=wanted)
-        if done.returncode:
-            raise LabError("the Service for the probes does not start", done.stderr.strip())
-    return done.stdout
+    of, failure = f"-n {workload.NAMESPACE}", "the Service for the probes does not start"
+    deploy.kubectl(lab, "apply -f -", failure, wanted)
+    ready = f"{of} rollout status daemonset/{workload.NAME} --timeout=120s"
+    deploy.kubectl(lab, ready, failure, timeout=150)
+    address = f"{of} get service {workload.NAME} -o 'jsonpath={{.spec.clusterIP}}'"
+    return deploy.kubectl(lab, address, failure)
 
 
 def table(seen: Mapping[str, list[Attempt]], began: float, ended: float) -> str:

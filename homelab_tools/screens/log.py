@@ -35,6 +35,9 @@ class Log:
                 with suppress(FileExistsError):
                     self.file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
                     self.path = path
+                    if "SUDO_UID" in os.environ and os.geteuid() == 0:  # a lab's deploy
+                        owner = folder.stat()
+                        os.fchown(self.file, owner.st_uid, owner.st_gid)
                     return
         except OSError as error:
             self.warn(f"{folder}: {error.strerror}: this run has no log")

@@ -35,7 +35,9 @@ def create_lab(
             size = f"--control-planes {planes} --workers {len(machines) - planes}"
             options = f"--name {name} --provider {asked} {size}" + (f" --cni {cni}" if cni else "")
             options += f" --runtime {runtime}" if runtime else ""
-            assert installed.run(f"homelab lab up {options}", capture=False).returncode == 0
+            assert (
+                installed.run(f"homelab lab up --sealed {options}", capture=False).returncode == 0
+            )
             return open_lab(name)
         return lifecycle.up(name, machines, asked=asked, suite=suite, cni=cni, runtime=runtime)
     except BaseException:  # also for Ctrl-C

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ctypes
 import os
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -13,6 +12,7 @@ from unittest.mock import patch
 from homelab.site import Site, derived, load_site
 from homelab_tools.lab import Lab, clients
 from homelab_tools.lab.deploy import environment
+from homelab_tools.lab.netns import entered as in_network
 from homelab_tools.lab.paths import REPO
 from homelab_tools.lab.vms.faults import Vms
 from homelab_tools.probe.access import Access, from_kubeconfig
@@ -20,7 +20,6 @@ from homelab_tools.probe.api import Api
 from tests.installation import Installation
 
 INVENTORY = "inventories/lab.py"
-CLONE_NEWNET = 0x40000000  # sched.h
 
 
 class OnMachineError(Exception):
@@ -134,25 +133,3 @@ def network_of(lab: Lab) -> Iterator[None]:
         return
     with in_network(Path(f"/run/netns/{lab.paths.netns}")):
         yield
-
-
-@contextmanager
-def in_network(namespace: Path) -> Iterator[None]:
-    """Moves this process, and so all processes that it starts, into a network namespace, and back.
-
-    Uses setns(2), because os.setns exists only from Python 3.12 on. Only the calling thread and its
-    children move, so this must be entered before other threads start.
-    """
-    with Path("/proc/self/ns/net").open() as home:
-        _enter(namespace)
-        try:
-            yield
-        finally:
-            _enter(Path(f"/proc/self/fd/{home.fileno()}"))
-
-
-def _enter(namespace: Path) -> None:
-    libc = ctypes.CDLL(None, use_errno=True)
-    with namespace.open() as file:
-        if libc.setns(file.fileno(), CLONE_NEWNET) != 0:
-            raise OSError(ctypes.get_errno(), f"can't enter {namespace}; are you root?")
