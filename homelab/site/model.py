@@ -40,7 +40,7 @@ class Nic(Declared):
     wake_on_lan: bool | None = None  # by magic packet; None: keep the card's setting
     # by the short names of ethtool -K: {"tso": False}; others keep the driver's setting
     offloads: Mapping[str, bool] = NOTHING
-    # the port of the switch at the other end of the cable, "GigabitEthernet0/0/7" or "GE0/0/7"
+    # the network switch's port at the cable's other end, "GigabitEthernet0/0/7" or "GE0/0/7"
     port: str | None = None
 
 
@@ -50,8 +50,8 @@ class Bond(Declared):
     them go together."""
 
     name: str = "bond0"  # of the interface; each member names it
-    mode: BondMode = "802.3ad"  # it must fit the switch: docs/network/bonding.md
-    # the group of the switch's ports; None: the one that the mode needs; "static": without LACP
+    mode: BondMode = "802.3ad"  # it must fit the network switch: docs/network/bonding.md
+    # the network switch's port group; None: the one that the mode needs; "static": without LACP
     switch: Literal["lacp", "static", "none"] | None = None
     lacp_rate: Literal["fast", "slow"] = "fast"  # detects a silent partner after 3 s, or 90 s
     ad_select: Literal["stable", "bandwidth", "count"] = "stable"  # which aggregator LACP uses
@@ -187,7 +187,7 @@ class Timings(Declared):
 
 
 class Switch(Declared):
-    """A Huawei switch with VRP. ``Nic.port`` names the port of each bond member.
+    """A Huawei network switch with VRP. ``Nic.port`` names the port of each bond member.
     docs/network/switch.md lists every setting that the toolkit changes on it."""
 
     address: str  # IPv4 address for SSH
@@ -200,7 +200,7 @@ class Switch(Declared):
     password_variable: str = "SWITCH_PASSWORD"
     platform: Literal["vrp5", "vrp8"] = "vrp5"  # vrp8 (CloudEngine): a change needs a commit
     untagged_vlan: int = 1  # VLAN of the frames that machines send without a tag
-    # the headers by which the switch chooses a bond member
+    # the headers by which the network switch chooses a bond member
     load_balance: Literal["src-dst-ip", "src-dst-mac", "src-ip", "dst-ip", "src-mac", "dst-mac"] = (
         "src-dst-ip"
     )
@@ -208,7 +208,7 @@ class Switch(Declared):
     # ports of an LACP group forward frames even without LACP from the machine ("lacp
     # force-forward"), so that a machine without its bond can be reached; not in every VRP release
     lone_legs: bool = False
-    reboot_min: int = 10  # minutes until the switch reboots, unless the change is confirmed
+    reboot_min: int = 10  # minutes until the network switch reboots, unless the change is confirmed
 
 
 class Api(Declared):
@@ -357,7 +357,7 @@ class Site(Declared):
     kubernetes: Kubernetes  # version and components
     artefacts: Artefacts = Artefacts()  # where downloads come from
     ingress: Ingress | None = None  # None: no DMZ host
-    switch: Switch | None = None  # None: you configure the switch by hand
+    switch: Switch | None = None  # None: you configure the network switch by hand
     backup: Backup | None = None  # None: nothing is backed up
     platform: Platform | None = None  # None: the deploy installs no Argo CD or Flux
     login: Login | None = None  # None: no OpenID Connect login

@@ -14,7 +14,7 @@ class PowerSwitch(Declared):
 
     # a smart plug, or one of Debian's fence agents
     agent: Literal["tasmota", "shelly", "fence_ipmilan", "fence_redfish", "fence_amt", "fence_pve"]
-    address: str  # IPv4, of the switch
+    address: str  # IPv4, of the power switch
     ipport: int | None = None  # None: its usual port
     # the relay (Shelly counts from 0, Tasmota from 1), or the ID of a Proxmox VM; None: the first
     plug: int | None = None
