@@ -55,12 +55,11 @@ def home(rig):
 
 
 def lab(rig, home, *words):
-    """Run a command as `./nox -s lab` does for the user nobody, who has no kubectl."""
+    """Run a command as `./nox -s lab` does for the user nobody."""
     user = {"SUDO_UID": str(NOBODY), "SUDO_GID": str(NOBODY), "PYTHONPATH": str(REPO)}
-    path = os.pathsep.join(p for p in os.get_exec_path() if not os.access(f"{p}/kubectl", os.X_OK))
     done = subprocess.run(
         [*home, sys.executable, "-m", "homelab_tools.lab", "--name", rig.lab.name, *words],
-        env=os.environ | user | {"PATH": path}, stdin=subprocess.DEVNULL, text=True,
+        env=os.environ | user, stdin=subprocess.DEVNULL, text=True,
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=DEPLOY_S,
     )  # fmt: skip
     print(done.stdout)
@@ -71,7 +70,19 @@ def lab(rig, home, *words):
 def as_user(home, line):
     """Return the output of a line that the user pastes, or "" if it fails."""
     nobody = ("setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups")
-    argv = [*home, *nobody, "env", "-i", "PATH=/usr/bin", "timeout", "10", "sh", "-c", line]
+    argv = [
+        *home,
+        *nobody,
+        "env",
+        "-u",
+        "KUBECONFIG",
+        "HOME=/nonexistent",
+        "timeout",
+        "10",
+        "sh",
+        "-c",
+        line,
+    ]
     done = subprocess.run(argv, capture_output=True, text=True, cwd="/")
     return "" if done.returncode else done.stdout
 

@@ -7,12 +7,14 @@ from functools import partial
 
 import pytest
 
+from homelab.artefacts import table
 from homelab.site import load_site
 from homelab_tools.lab import LabError, demo, deploy, hello, plan, ports, stored, workstation
 from homelab_tools.lab import __main__ as command
 from homelab_tools.lab.access import Settings
 from homelab_tools.lab.paths import Paths
 from homelab_tools.lab.provider import open_lab
+from homelab_tools.lab.shell import run
 from homelab_tools.lab.twin import RACK
 from homelab_tools.probe.attempt import Attempt
 from homelab_tools.probe.figures import BadRequests
@@ -105,6 +107,18 @@ def test_the_kubeconfig_is_private_and_follows_no_link(monkeypatch, tmp_path):
         json.loads(file.read_text())["clusters"][0]["cluster"]["server"] == "https://127.0.0.1:4711"
     )
     assert workstation.summary(lab) == [f"kubectl: export KUBECONFIG={file}; kubectl get nodes"]
+
+
+def test_a_workstation_without_kubectl_gets_that_of_the_bundle(tmp_path):
+    site, bundle = load_site(RACK), tmp_path / "a bundle"
+    source = bundle / table.path("kubectl", site.kubernetes.version)
+    source.parent.mkdir(parents=True)
+    source.write_text('#!/bin/sh\necho "$KUBECONFIG $*"')
+    Settings("image", plan.machines(1, 1), str(bundle)).write(Paths("lab").machines_file, {})
+    lab = open_lab()
+    workstation._copy_kubectl(lab, site)
+    said = run(["/bin/sh", "-c", workstation._kubectl_line(lab)], env={"PATH": "/nowhere"})
+    assert said == f"{workstation.kubeconfig(lab)} get nodes\n"
 
 
 def test_the_page_leaves_port_80_of_the_vip_free():
