@@ -61,11 +61,13 @@ def run_as_root(session: nox.Session, *words: str) -> None:
     token = ["--preserve-env=GITHUB_TOKEN"] if "GITHUB_TOKEN" in os.environ else []  # not in argv
     sudo = [] if os.geteuid() == 0 else ["sudo", *token, "env", path, *kept]
     python = str(Path(session.virtualenv.bin) / "python")
-    session.run(*sudo, python, *words, external=True, env={"PYTHONPATH": str(REPO)}, log=False)
+    env = {"PYTHONPATH": str(REPO)}
+    session.run(*sudo, python, *words, external=True, env=env, log=False, interrupt_timeout=None)
 
 
 def run_python(session: nox.Session, *words: str) -> None:
-    session.run("python", *words, env={"PYTHONPATH": str(REPO)})
+    # After Ctrl-C, nox would kill it within half a second, while a drill still undoes its fault.
+    session.run("python", *words, env={"PYTHONPATH": str(REPO)}, interrupt_timeout=None)
 
 
 def run_with_exit_code(

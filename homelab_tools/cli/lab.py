@@ -56,7 +56,7 @@ _size = options(
     value("--files", "FOLDER", f"Y{FILES[1:]}."),
     value("--like", "INVENTORY", "Copy this inventory's cluster, with the same machine names."),
     value("--suite", SUITES, f"The VMs' Debian release; default: {SUITES[0]}."),
-    click.option("--sealed", is_flag=True, default=None, help="The nodes reach no registry."),
+    click.option("--sealed/--no-sealed", default=None, help="Sealed nodes reach no registry."),
 )
 
 

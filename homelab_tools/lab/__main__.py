@@ -65,9 +65,11 @@ def twin_inventory(args: argparse.Namespace) -> str:
 
 
 def wants_pulls(args: argparse.Namespace) -> bool:
-    """Whether the nodes pull through the workstation: in a new, plain lab, and until --sealed."""
-    if args.sealed or args.like or args.daemon == "machine":
+    """Whether the nodes pull through the workstation. An existing lab keeps its choice."""
+    if twin_inventory(args) or wanted_machines(args)[1]:
         return False
+    if args.sealed is not None:
+        return not args.sealed
     settings = Settings.read(Paths(args.name).machines_file)
     return settings.pulls if settings else True
 

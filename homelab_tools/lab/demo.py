@@ -1,5 +1,6 @@
 """`lab demo`: cut the power of a node with one of two replicas, and show what a client sees."""
 
+import os
 import signal
 import time
 from collections.abc import Iterator, Sequence
@@ -96,8 +97,8 @@ def _cut_power(lab: Lab, victim: str, running: Running) -> figures.BadRequests:
             if second >= OFF_S and seen.over:
                 break
     finally:
-        lab.start(victim)  # before any output, which fails on a closed terminal
         with step(f"switch {victim} on again"):
+            lab.start(victim)
             create_containers.wait_for_ssh(lab, victim)
     with step("wait for its replica"):
         hello.wait_until_ready(lab)
@@ -149,8 +150,17 @@ def _application(lab: Lab, site: Site) -> Iterator[None]:
 @contextmanager
 def _ending_orderly() -> Iterator[None]:
     """Treat a closed terminal and `kill` as Ctrl-C, so that the machine is switched on again."""
-    numbers = (signal.SIGHUP, signal.SIGTERM)
-    before = {number: signal.signal(number, signal.default_int_handler) for number in numbers}
+    numbers = (signal.SIGINT, signal.SIGHUP, signal.SIGTERM)
+
+    def interrupt(received: int, _frame: object) -> None:
+        for number in numbers:  # sudo and the terminal may each send one
+            signal.signal(number, signal.SIG_IGN)
+        if received == signal.SIGHUP:  # each further line of output would fail
+            for stream in (1, 2):
+                os.dup2(os.open(os.devnull, os.O_WRONLY), stream)
+        raise KeyboardInterrupt
+
+    before = {number: signal.signal(number, interrupt) for number in numbers}
     try:
         yield
     finally:

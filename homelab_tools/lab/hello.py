@@ -94,6 +94,10 @@ def start(lab: Lab, site: Site) -> None:
     """Create what is missing, and wait until each replica is ready."""
     wanted = {"apiVersion": "v1", "kind": "List", "items": manifests(site)}
     deploy.kubectl(lab, "apply -f -", "the example page can't be created", json.dumps(wanted))
+    if site.network.load_balancer_range:
+        has_address = "--for='jsonpath={.status.loadBalancer.ingress[0].ip}' --timeout=50s"
+        failure = f"the example page does not get the address {address(site)[0]}"
+        deploy.kubectl(lab, f"-n {NAMESPACE} wait service/{NAME} {has_address}", failure)
     wait_until_ready(lab)
 
 

@@ -54,12 +54,6 @@ async def forward(to: Address, reader: asyncio.StreamReader, writer: asyncio.Str
     except OSError:
         writer.close()
         return
-    # The client's own keepalives end at the relay. Without these, a watch would never notice
-    # that the VIP's holder has died.
-    options = server[1].get_extra_info("socket")
-    options.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-    options.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, 5)
-    options.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPINTVL, 2)
     await relay.join((reader, writer), server)
 
 

@@ -60,20 +60,23 @@ async def read_hello(reader: asyncio.StreamReader) -> tuple[str, bytes]:
     return str(names[0]), sent
 
 
-async def is_on_the_internet(address: str) -> bool:
-    """Whether the address is public, and the workstation reaches it by its default route.
+async def require_on_the_internet(address: str) -> None:
+    """Raise RefusedError unless the address is public, and the default route leads to it.
 
     A workstation or its LAN may have public addresses too, but those have routes of their own.
     """
     if not IPv4Address(address).is_global:
-        return False
+        raise RefusedError(f"{address} is a private address")
     asked = await asyncio.create_subprocess_exec(
         *("ip", "-json", "route", "get", "fibmatch", address),
         stdout=asyncio.subprocess.PIPE,
         stderr=asyncio.subprocess.DEVNULL,
     )
     routes = json.loads((await asked.communicate())[0] or "[]")
-    return bool(routes) and routes[0]["dst"] in TO_THE_INTERNET and "type" not in routes[0]
+    if not routes:
+        raise RefusedError(f"the workstation has no route to {address}")
+    if routes[0]["dst"] not in TO_THE_INTERNET or "type" in routes[0]:
+        raise RefusedError(f"{address} has the route {routes[0]['dst']}, as a LAN or a VPN does")
 
 
 async def connect(name: str, trusted: ssl.SSLContext) -> relay.Stream:
@@ -82,14 +85,21 @@ async def connect(name: str, trusted: ssl.SSLContext) -> relay.Stream:
     Only IPv4 is used, because a LAN's IPv6 addresses are public. The certificate tells a registry
     from the router's own web page, which its LAN often reaches at the router's public address.
     """
+
+    async def by_address(address: str) -> relay.Stream:
+        await require_on_the_internet(address)
+        _, check = await asyncio.open_connection(address, HTTPS, ssl=trusted, server_hostname=name)
+        check.transport.abort()
+        return await asyncio.open_connection(address, HTTPS)
+
+    # Resolved once, because a second answer could name another machine.
     loop = asyncio.get_running_loop()
     found = await loop.getaddrinfo(name, HTTPS, family=socket.AF_INET, type=socket.SOCK_STREAM)
-    address = str(found[0][4][0])  # resolved once: a second answer could name another machine
-    if not await is_on_the_internet(address):
-        raise RefusedError(f"{address} is no address on the internet, or has no route")
-    _, check = await asyncio.open_connection(address, HTTPS, ssl=trusted, server_hostname=name)
-    check.transport.abort()
-    return await asyncio.open_connection(address, HTTPS)
+    *first, last = (str(one[4][0]) for one in found)
+    for address in first:
+        with suppress(RefusedError, OSError):
+            return await asyncio.wait_for(by_address(address), PATIENCE / 2)
+    return await by_address(last)
 
 
 class Pulls:

@@ -7,7 +7,7 @@ workstation needs no route and no firewall rule, and nothing is left when the re
 import asyncio
 import os
 import pwd
-from collections.abc import Awaitable, Callable
+import socket
 from contextlib import suppress
 
 from homelab import installation
@@ -15,9 +15,9 @@ from homelab_tools.lab import processes
 from homelab_tools.lab.paths import Paths
 
 Stream = tuple[asyncio.StreamReader, asyncio.StreamWriter]
-Handler = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 READY = "listening"
 CHUNK = 1 << 16
+_joined: set[object] = set()  # asyncio would collect a task whose client has closed its half
 
 
 def start(module: str, paths: Paths) -> None:
@@ -60,15 +60,28 @@ def become_nobody() -> None:
 
 async def join(client: Stream, server: Stream) -> None:
     """Copy in both directions until both have ended, or one fails. Then close both connections."""
+    _joined.add(task := asyncio.current_task())
     try:
+        for _, writer in (client, server):
+            _keep_alive(writer.get_extra_info("socket"))
         async with asyncio.TaskGroup() as both:
             both.create_task(_copy(client[0], server[1]))
             both.create_task(_copy(server[0], client[1]))
     except* OSError:
         pass
     finally:
+        _joined.remove(task)
         client[1].close()
         server[1].close()
+
+
+def _keep_alive(connection: socket.socket) -> None:
+    """A client's own keepalives end at the relay. Without these, a watch would never notice that
+    the VIP's holder has died, nor a pull that the workstation has changed its network."""
+    connection.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+    connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, 5)
+    connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPINTVL, 5)
+    connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
 
 
 async def _copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

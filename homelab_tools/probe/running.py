@@ -63,7 +63,7 @@ class Running:
         try:
             for name in self._processes:
                 self._await_success(name, deadline)
-        except ProbeError:
+        except BaseException:
             self.stop()
             raise
         return self

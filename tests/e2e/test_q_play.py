@@ -173,7 +173,7 @@ def test_a_node_pulls_from_the_internet_and_reaches_nothing_else(rig, home, tmp_
         rig.root(node, f"crictl rmi {image}")
         for name in ("router.test", "self.test", "localhost.", "unknown.test"):
             assert "unrecognized name" in fails(f"curl -sSk https://{name}/")
-        assert "router.test: 192.168.9.1 is no" in (rig.lab.paths.logs / "pulls.log").read_text()
+        assert "router.test: 192.168.9.1 is a" in (rig.lab.paths.logs / "pulls.log").read_text()
         fails(f"ping -c 1 -W 1 {OWN}")
 
         run([*home, "ip", "route", "delete", "default"])

@@ -17,10 +17,12 @@ PRIVATE = "192.168.9.1"
 HOSTS = {
     "registry.test": PUBLIC, "router.test": WAN, "neighbour.test": ON_LAN, "self.test": OWN,
     "vpn.test": BY_VPN, "private.test": PRIVATE, "loopback.test": "127.0.0.1",
+    "two.test": f"{ON_LAN} {PUBLIC}",
 }  # fmt: skip
 NETWORK = f"""
 printf 'hosts: files\\n' >nsswitch.conf; mount --bind nsswitch.conf /etc/nsswitch.conf
 mount --bind hosts /etc/hosts
+echo multi on >host.conf; mount --bind host.conf /etc/host.conf
 ip link add lan type veth peer name lan netns $1
 ip address add {OWN}/24 dev lan; ip link set lan up
 nsenter --net=/proc/$1/ns/net sh -ec 'ip link set lan up; ip address add {ON_LAN}/24 dev lan

@@ -21,7 +21,9 @@ def seen(tmp_path_factory):
     run([tool("openssl"), "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
          "-nodes", "-subj", "/CN=test", "-addext", f"subjectAltName={names}",
          "-out", "tls.crt", "-keyout", "tls.key"], cwd=folder)  # fmt: skip
-    (folder / "hosts").write_text("".join(f"{hosts[name]} {name}\n" for name in hosts))
+    (folder / "hosts").write_text(
+        "".join(f"{address} {name}\n" for name in hosts for address in hosts[name].split())
+    )
     with Sandbox(folder / "sandbox") as sandbox:
         said = sandbox.run(
             "env",
@@ -40,11 +42,19 @@ def test_a_public_server_is_reached(seen):
     assert seen[0]["registry.test"] == 60_001
 
 
-@pytest.mark.parametrize("name", ["neighbour", "self", "vpn", "private", "loopback"])
-def test_the_workstation_and_its_networks_are_refused(seen, name):
+def test_the_next_address_of_a_name_is_tried(seen):
+    assert seen[0]["two.test"] == 60_001
+
+
+@pytest.mark.parametrize(
+    ("name", "why"),
+    [("neighbour", "route 12.0.0.0/24"), ("self", "has the route"), ("vpn", "route 13.0.0.0/8"),
+     ("private", "a private address"), ("loopback", "a private address")],
+)  # fmt: skip
+def test_the_workstation_and_its_networks_are_refused(seen, name, why):
     answers, log = seen
     assert answers[f"{name}.test"] == REFUSED
-    assert "no address on the internet" in log[f"{name}.test"]
+    assert why in log[f"{name}.test"]
 
 
 def test_the_routers_page_at_its_public_address_is_refused(seen):

@@ -1,6 +1,7 @@
 """The ports, the kubeconfig and the demo of a lab, without machines."""
 
 import asyncio
+import gc
 import json
 import socket
 from functools import partial
@@ -33,14 +34,20 @@ def pulls(words):
 
 def test_only_a_new_plain_lab_pulls():
     assert [pulls(""), pulls("up")] == [True, True]
-    for words in ("--sealed", "up --sealed", "--sealed up", "up --like x", "--daemon machine"):
+    for words in (
+        "--sealed",
+        "up --sealed",
+        "--sealed up",
+        f"up --like {RACK}",
+        "--daemon machine",
+    ):
         assert not pulls(words), words
 
 
 @pytest.mark.parametrize("before", [True, False])
 def test_an_existing_lab_keeps_its_choice(before):
     lab_of(1, 1, pulls=before)
-    assert (pulls("up"), pulls("up --sealed")) == (before, False)
+    assert (pulls("up"), pulls("up --sealed"), pulls("up --no-sealed")) == (before, False, True)
 
 
 def test_a_port_is_on_loopback_and_stays_unless_it_is_taken():
@@ -54,7 +61,9 @@ def test_a_port_is_on_loopback_and_stays_unless_it_is_taken():
 
 def test_an_answer_arrives_after_the_client_has_closed_its_half():
     async def answer(reader, writer):
-        writer.write((await reader.read()).upper())
+        asked = await reader.read()
+        gc.collect()
+        writer.write(asked.upper())
         writer.close()
 
     async def ask():
