@@ -305,7 +305,7 @@ def _volumes(rack: _Rack) -> Check:
     nodes = rack.of(derived.nodes(rack.site))
     saved, limit = _stamps(nodes, timers.VOLUMES, "saved"), timers.VOLUMES.oldest
     if plane := saves_ceph(rack.site):
-        for time in _stamps(rack.of((plane,)), timers.CEPH_VOLUMES, "done").values():
+        for time in _stamps(rack.of((plane,)), timers.CEPH_VOLUMES, "saved").values():
             saved["Ceph"] = time
     ages = {name: _age(rack.now, time, limit) for name, time in saved.items()}
     wrong = [f"backup of {name}: {text}" for name, (text, young) in ages.items() if not young]

@@ -28,12 +28,14 @@ from . import (
 from . import volume_files as files
 from .ceph_blocks import BlockVolume
 from .ceph_files import COMMAND, ELSEWHERE, UNSAVED, Subvolume
-from .plane import explained
+from .plane import explained, stamp_saved
 from .restic import Restic
 from .settings import Settings
 from .volume_records import Record, Volume, is_locked, locked, saved_as
 from .volume_repository import read_back
 from .volume_snapshots import REPLACED, Copy, Wish
+
+JOB = f"homelab-{COMMAND}"
 
 
 class CephVolume(Volume):
@@ -74,7 +76,7 @@ def main(settings: Settings, argv: list[str]) -> int:
     restic = Restic(settings.volumes_repository)
     if args.command == "plan":
         if is_locked(settings):  # the restore would wait for hours, with its pods down
-            stop = f"sudo systemctl stop homelab-{COMMAND}"
+            stop = f"sudo systemctl stop {JOB}"
             raise Failure(f"a backup or restore is running on {settings.machine}. Wait, or: {stop}")
         print(json.dumps([plan(settings, restic, wish) for wish in volumes.wishes(args)]))
         return 0
@@ -158,6 +160,7 @@ def back_up(settings: Settings, restic: Restic) -> None:
     if codes:
         left = " ".join(codes)
         raise Failure(f"no complete backup on {settings.machine} of: {left}", min(codes.values()))
+    stamp_saved(settings, JOB)
 
 
 def _save(restic: Restic, volume: CephVolume) -> None:

@@ -60,7 +60,7 @@ def etcd(name):
     return {key: ASKED[key][1](said(etcd=replies[part].output)) for key, part in parts.items()}
 
 
-def stamps(hours=1, kinds=("saved",), more=("homelab-ceph-volumes.done",)):
+def stamps(hours=1, kinds=("saved",), more=("homelab-ceph-volumes.saved",)):
     names = (f"homelab-{job}.{kind}" for job in ("backup", "volumes") for kind in kinds)
     return Stamps(dict.fromkeys((*names, *more), NOW - timedelta(hours=hours)))
 
@@ -84,6 +84,12 @@ def test_cephfs_needs_a_backup_of_its_own():
     check = judge(WITH_CEPH, rack(stamps=stamps(more=())), NOW).checks["volumes"]
     assert check.state == "bad"
     assert "Ceph" in check.text
+
+
+def test_the_installation_of_cephs_job_is_no_backup():
+    installed = stamps(more=("homelab-ceph-volumes.done",))
+    check = judge(WITH_CEPH, rack(stamps=installed), NOW).checks["volumes"]
+    assert (check.state, check.text) == ("bad", "backup of Ceph: none is recorded")
 
 
 FOR_ADVICE = ("tied", "verified", "claims", "out_of_service")  # no check needs them

@@ -32,3 +32,13 @@ def ceph_volume(number=1, phase="Bound", **attributes):
         "spec": {"csi": csi, "claimRef": {"namespace": "photos", "name": "data", "uid": "1"}},
         "status": {"phase": phase},
     }
+
+
+def block_volume(name):
+    """The PersistentVolume of disks/NAME, whose image is block/NAME."""
+    volume, about = ceph_volume(name), {"pool": "block", "imageName": name}
+    volume["spec"] = {
+        "csi": {"driver": "rook-ceph.rbd.csi.ceph.com", "volumeAttributes": about},
+        "claimRef": {"namespace": "disks", "name": name, "uid": name},
+    }
+    return volume

@@ -1,0 +1,80 @@
+"""The job that backs up Ceph, by a real restic. An image is a few bytes here; tests/ceph has the
+real rbd."""
+
+import json
+from collections import defaultdict
+from contextlib import nullcontext
+
+import pytest
+
+from deploys.backup import timers
+from deploys.backup.programs import Failure, ceph_files, ceph_images
+from tests.unit.backup import test_volume_ceph as files
+from tests.unit.storage.sites import block_volume
+
+DATA = b"a disk"
+
+
+class Plane(files.Plane):
+    """It has photos/data in CephFS, and the images block/a and block/b."""
+
+    def __init__(self, top):
+        super().__init__(top)
+        self.provision(1, files.OLD)
+        self.volumes += [block_volume("a"), block_volume("b")]
+        self.notes, self.snapshots = defaultdict(dict), defaultdict(list)
+        self.broken, self.exported = {}, []
+        self.stamp = self.settings.state / f"jobs/{timers.CEPH_VOLUMES.name}.saved"
+        self.stamp.parent.mkdir()
+
+    def rbd(self, settings, *words):
+        match words:
+            case "info", *_:
+                return json.dumps({"size": len(DATA)})
+            case "image-meta", "list", image, _:
+                return json.dumps(self.notes[image])
+            case "image-meta", "set", image, key, text:
+                self.notes[image][key] = text
+            case "snap", "ls", image, _:
+                if self.snapshots[image] is None:
+                    raise Failure("No such file or directory")
+                return json.dumps([{"name": name} for name in self.snapshots[image]])
+            case "snap", verb, spec:
+                image, name = spec.split("@")
+                (list.append if verb == "create" else list.remove)(self.snapshots[image], name)
+        return ""
+
+    def export(self, settings, spec, size):
+        self.exported.append(name := spec.removeprefix("block/").partition("@")[0])
+        if name in self.broken:
+            raise self.broken[name]
+        yield DATA
+
+    def reads(self, *argv):
+        """Return the exit code of a run, and the images that it has read."""
+        self.exported = []
+        try:
+            return self.command(*argv), self.exported
+        except Failure as failure:
+            return failure.code, self.exported
+
+
+@pytest.fixture
+def plane(tmp_path, monkeypatch):
+    plane = Plane(tmp_path)
+    monkeypatch.setattr(ceph_files, "shown", files.moved)
+    monkeypatch.setattr(ceph_files, "kubectl", plane.kubectl)
+    monkeypatch.setattr(ceph_files, "ask", plane.ask)
+    monkeypatch.setattr(ceph_files, "mounted", lambda *_: nullcontext(plane.top))
+    monkeypatch.setattr(ceph_files, "own_mounts", lambda: None)
+    monkeypatch.setattr(ceph_images, "ask", plane.rbd)
+    monkeypatch.setattr(ceph_images, "read", plane.export)
+    return plane
+
+
+def test_only_a_backup_of_all_volumes_is_stamped(plane):
+    plane.broken = {"a": Failure("no answer")}
+    assert (plane.reads(), plane.stamp.exists()) == ((1, ["a", "b"]), False)
+    plane.broken = {}
+    plane.command()
+    assert plane.stamp.exists()
