@@ -160,6 +160,23 @@ def test_a_killed_backup_makes_no_snapshot_and_the_next_one_tidies_up(world, dis
     assert json.loads(world.machine.does(f"rbd snap ls --format=json {disk.image}")) == []
 
 
+@pytest.mark.parametrize(
+    "change",
+    [
+        "label pv {} homelab/backup=false",
+        """patch pv {} --subresource=status -p '{{"status": {{"phase": "Released"}}}}'""",
+    ],
+    ids=["left out", "released"],
+)
+def test_a_volume_that_is_no_longer_saved_loses_a_killed_runs_snapshot(world, disk, change):
+    for name in ("homelab-backup-0123abcd", "homelab-backup-mine"):
+        world.machine.does(f"rbd snap create {disk.image}@{name}")
+    world.plane.does(f"kubectl {change.format(Path(disk.image).name)}")
+    disk.back_up()
+    left = json.loads(world.machine.does(f"rbd snap ls --format=json {disk.image}"))
+    assert ([one["name"] for one in left], len(disk.snapshots())) == (["homelab-backup-mine"], 1)
+
+
 def test_half_of_a_restore_is_never_the_newest_backup(disk):
     old = disk.digest()
     disk.scribble()

@@ -23,6 +23,7 @@ COMMAND = "ceph-volumes"
 NAMESPACE = "rook-ceph"  # as in homelab.paths, which a machine does not have
 DRIVER = f"{NAMESPACE}.cephfs.csi.ceph.com"
 NAME = "homelab-backup"  # of the pod, its claim and volume, and of each snapshot in Ceph
+SNAPSHOT = re.compile(rf"{NAME}-[0-9a-f]{{8}}")  # a person's may begin with NAME too
 PREFIX = "ceph-"  # of the folder in restic's snapshot; those of local-path begin with "pvc-"
 PATH = re.compile(r"/volumes/(\w[\w.-]*)/(\w[\w.-]*)/(\w[\w-]*)")
 FOR_MOUNT = ("clusterID", "fsName", "mounter", "kernelMountOptions", "fuseMountOptions")
@@ -61,13 +62,18 @@ class Subvolume:
 
 def subvolumes(items: Sequence[Mapping[str, Any]]) -> list[Subvolume]:
     """Those that the driver has made and that have a claim, among objects of the API."""
+    return [one for one in provisioned(items) if one.volume["status"].get("phase") == "Bound"]
+
+
+def provisioned(items: Sequence[Mapping[str, Any]]) -> list[Subvolume]:
+    """Return all subvolumes that the driver has made, also those without a claim."""
     found = []
     for item in items:
         csi = item["spec"].get("csi", {})
         about = csi.get("volumeAttributes", {})
         is_own = csi.get("driver") == DRIVER and about.get("staticVolume") != "true"
         path = PATH.fullmatch(about.get("subvolumePath", ""))
-        if is_own and path and item["status"].get("phase") == "Bound":
+        if is_own and path:
             found.append(Subvolume(item, *path.groups()))
     return found
 
@@ -200,9 +206,7 @@ def shown(source: Path, target: Path) -> Iterator[None]:
 @contextmanager
 def frozen(settings: Settings, one: Subvolume, base: Path, target: Path) -> Iterator[None]:
     """A new snapshot of Ceph at ``target``. ``base``: where the subvolume is mounted."""
-    for left in json.loads(ask(settings, "snapshot ls", one)):  # by a killed run
-        if left["name"].startswith(f"{NAME}-"):
-            ask(settings, "snapshot rm", one, left["name"])
+    remove_snapshots(settings, one)
     name = f"{NAME}-{os.urandom(4).hex()}"  # a client may remember an old one of the same name
     ask(settings, "snapshot create", one, name)
     try:
@@ -210,3 +214,10 @@ def frozen(settings: Settings, one: Subvolume, base: Path, target: Path) -> Iter
             yield
     finally:
         ask(settings, "snapshot rm", one, name)
+
+
+def remove_snapshots(settings: Settings, one: Subvolume) -> None:
+    """Remove the snapshots that killed runs have left."""
+    for left in json.loads(ask(settings, "snapshot ls", one)):
+        if SNAPSHOT.fullmatch(left["name"]):
+            ask(settings, "snapshot rm", one, left["name"])

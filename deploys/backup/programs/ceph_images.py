@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from typing import IO, Any
 
 from . import Failure, ceph_files
-from .ceph_files import ANSWER_S, NAME, NAMESPACE
+from .ceph_files import ANSWER_S, NAME, NAMESPACE, SNAPSHOT
 from .plane import explained, run
 from .settings import Settings
 
@@ -51,21 +51,30 @@ def is_saved(volume: Mapping[str, Any]) -> bool:
 
     The key of an encrypted image is not in it, so its copy could not be restored elsewhere.
     """
+    about = volume["spec"].get("csi", {}).get("volumeAttributes", {})
+    is_wanted = volume.get("metadata", {}).get("labels", {}).get(LABEL) != "false"
+    is_plain = about.get("encrypted", "false").lower() in ("false", "0", "f")
+    is_fit = _is_provisioned(volume) and is_wanted and is_plain
+    return is_fit and volume["status"].get("phase") == "Bound"
+
+
+def _is_provisioned(volume: Mapping[str, Any]) -> bool:
     csi = volume["spec"].get("csi", {})
     about = csi.get("volumeAttributes", {})
     is_own = csi.get("driver") == DRIVER and about.get("staticVolume") != "true"
-    is_wanted = volume.get("metadata", {}).get("labels", {}).get(LABEL) != "false"
-    is_plain = about.get("encrypted", "false").lower() in ("false", "0", "f")
     names = (about.get(key, "") for key in ("pool", "imageName"))
-    is_named = all(re.fullmatch(r"\w[\w.-]*", name) for name in names)
-    is_fit = is_own and is_wanted and is_plain and is_named
-    return is_fit and volume["status"].get("phase") == "Bound"
+    return is_own and all(re.fullmatch(r"\w[\w.-]*", name) for name in names)
 
 
 def images(items: Sequence[Mapping[str, Any]]) -> list[Image]:
     """Return the images that are backed up, among objects of the API."""
+    return [one for one in provisioned(items) if is_saved(one.volume)]
+
+
+def provisioned(items: Sequence[Mapping[str, Any]]) -> list[Image]:
+    """Return all images that the driver has made, also those that are not backed up."""
     found = []
-    for item in filter(is_saved, items):
+    for item in filter(_is_provisioned, items):
         about = item["spec"]["csi"]["volumeAttributes"]
         found.append(Image(item, "/".join(filter(None, map(about.get, PLACE)))))
     return found
@@ -100,15 +109,20 @@ def clients(settings: Settings, image: Image) -> list[str]:
 @contextmanager
 def frozen(settings: Settings, image: Image) -> Iterator[str]:
     """Yield a new snapshot of the image, which is like the disk after a power cut."""
-    for left in ask_json(settings, "snap", "ls", image.spec):  # by a killed run
-        if left["name"].startswith(f"{NAME}-"):
-            ask(settings, "snap", "rm", f"{image.spec}@{left['name']}")
+    remove_snapshots(settings, image)
     snapshot = f"{image.spec}@{NAME}-{os.urandom(4).hex()}"
     ask(settings, "snap", "create", snapshot)
     try:
         yield snapshot
     finally:
         ask(settings, "snap", "rm", snapshot)
+
+
+def remove_snapshots(settings: Settings, image: Image) -> None:
+    """Remove the snapshots that killed runs have left."""
+    for left in ask_json(settings, "snap", "ls", image.spec):
+        if SNAPSHOT.fullmatch(left["name"]):
+            ask(settings, "snap", "rm", f"{image.spec}@{left['name']}")
 
 
 def read(settings: Settings, spec: str, expected: int) -> Iterator[bytes]:

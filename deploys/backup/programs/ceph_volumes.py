@@ -138,6 +138,7 @@ def _opened(settings: Settings, name: str) -> Iterator[CephVolume]:
 
 def back_up(settings: Settings, restic: Restic) -> None:
     """The failure of one volume does not cost the others their backup."""
+    _remove_snapshots(settings)
     found, codes = ceph_files.listed(settings), dict[str, int]()
 
     @contextmanager
@@ -161,6 +162,24 @@ def back_up(settings: Settings, restic: Restic) -> None:
         left = " ".join(codes)
         raise Failure(f"no complete backup on {settings.machine} of: {left}", min(codes.values()))
     stamp_saved(settings, JOB)
+
+
+def _remove_snapshots(settings: Settings) -> None:
+    """Remove the snapshots of killed runs, also from volumes that are no longer backed up.
+
+    Ceph deletes no image that has one: https://github.com/ceph/ceph-csi/issues/3416
+    """
+    items = ceph_files.persistent_volumes(settings)
+    found: list[Subvolume | ceph_images.Image] = [*ceph_files.provisioned(items)]
+    for one in found + ceph_images.provisioned(items):
+        try:
+            if isinstance(one, Subvolume):
+                ceph_files.remove_snapshots(settings, one)
+            else:
+                ceph_images.remove_snapshots(settings, one)
+        except Failure as failure:  # a released volume may outlast its data
+            name = one.volume["metadata"]["name"]
+            print(f"{name} may keep the snapshot of a killed run: {failure}", file=sys.stderr)
 
 
 def _save(restic: Restic, volume: CephVolume) -> None:

@@ -174,7 +174,7 @@ def test_damaged_data_is_noticed_before_the_volume_is_emptied(plane, tmp_path):
 
 def test_only_the_snapshots_of_killed_runs_are_deleted_in_ceph(plane):
     snapshots = plane.folder.with_name(".snap")
-    for name in ("homelab-backup-1", "mine"):
+    for name in ("homelab-backup-0123abcd", "mine"):
         (snapshots / name).mkdir()
     plane.command()
     assert [path.name for path in snapshots.iterdir()] == ["mine"]

@@ -8,11 +8,12 @@ from contextlib import nullcontext
 import pytest
 
 from deploys.backup import timers
-from deploys.backup.programs import Failure, ceph_files, ceph_images
+from deploys.backup.programs import Failure, ceph_blocks, ceph_files, ceph_images
 from tests.unit.backup import test_volume_ceph as files
 from tests.unit.storage.sites import block_volume
 
 DATA = b"a disk"
+LEFT, FOREIGN = "homelab-backup-0123abcd", ["homelab-backup-before-upgrade", "mine"]
 
 
 class Plane(files.Plane):
@@ -78,3 +79,40 @@ def test_only_a_backup_of_all_volumes_is_stamped(plane):
     plane.broken = {}
     plane.command()
     assert plane.stamp.exists()
+
+
+@pytest.mark.parametrize("state", ["saved", "released", "left out", "half restored"])
+def test_an_image_loses_only_the_snapshot_of_a_killed_run(plane, state):
+    volume = plane.volumes[1]
+    if state == "released":
+        volume["status"]["phase"] = "Released"
+    elif state == "left out":
+        volume["metadata"]["labels"] = {ceph_images.LABEL: "false"}
+    elif state == "half restored":
+        plane.notes["block/a"][ceph_blocks.UNFINISHED] = "yes"
+    plane.snapshots["block/a"] = [LEFT, *FOREIGN]
+    assert ("a" in plane.reads()[1]) == (state == "saved")
+    assert plane.snapshots["block/a"] == FOREIGN
+
+
+@pytest.mark.parametrize("phase", ["Bound", "Released"])
+def test_a_subvolume_loses_only_the_snapshot_of_a_killed_run(plane, phase):
+    plane.volumes[0]["status"]["phase"] = phase
+    for name in (LEFT, *FOREIGN):
+        (plane.folder.with_name(".snap") / name).mkdir(parents=True)
+    plane.command()
+    assert sorted(path.name for path in plane.folder.with_name(".snap").iterdir()) == FOREIGN
+
+
+def test_a_released_volume_without_an_image_fails_no_backup(plane, capsys):
+    for volume in plane.volumes[1:]:
+        volume["status"]["phase"] = "Released"
+    plane.snapshots |= {"block/a": None, "block/b": [LEFT]}
+    assert (plane.command(), plane.snapshots["block/b"]) == (0, [])
+    assert "pvc-a" in capsys.readouterr().err
+
+
+def test_a_static_volume_keeps_all_snapshots(plane):
+    plane.volumes[1]["spec"]["csi"]["volumeAttributes"]["staticVolume"] = "true"
+    plane.snapshots["block/a"] = [LEFT]
+    assert (plane.command(), plane.snapshots["block/a"]) == (0, [LEFT])
