@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from datetime import datetime
+from functools import partial
 from pathlib import Path
 
 from . import (
@@ -28,6 +29,7 @@ from . import (
 from . import volume_files as files
 from .ceph_blocks import BlockVolume
 from .ceph_files import COMMAND, ELSEWHERE, UNSAVED, Subvolume
+from .ceph_progress import Progress
 from .plane import explained, stamp_saved
 from .restic import Restic
 from .settings import Settings
@@ -70,6 +72,7 @@ def main(settings: Settings, argv: list[str]) -> int:
     args = parser().parse_args(argv or ["backup"])
     if not settings.ceph:
         raise Failure("only the first control plane of a site with data_disks backs up Ceph")
+    tried = settings.run / f"{JOB}.tried"  # a reboot ends it, as it ends systemd's retries
     work = settings.state / COMMAND  # the backup of local-path may run at the same time
     work.mkdir(0o700, exist_ok=True)
     settings = replace(settings, volumes=work, run=work)
@@ -82,9 +85,11 @@ def main(settings: Settings, argv: list[str]) -> int:
         return 0
     ceph_files.own_mounts()
     with locked(settings):
+        if argv:  # not the job: a person wants a new backup, or changes a volume
+            Progress(tried).forget()
         match args.command:
             case "backup":
-                back_up(settings, restic)
+                back_up(settings, restic, None if argv else tried)
             case "accept":
                 for claim in args.claims:
                     _accept(settings, claim, args.may_be_empty)
@@ -136,9 +141,10 @@ def _opened(settings: Settings, name: str) -> Iterator[CephVolume]:
         yield CephVolume(settings, source, top)
 
 
-def back_up(settings: Settings, restic: Restic) -> None:
-    """The failure of one volume does not cost the others their backup."""
+def back_up(settings: Settings, restic: Restic, tried: Path | None = None) -> None:
+    """Back up each volume, also if another one fails. ``tried``: the file of :class:`Progress`."""
     _remove_snapshots(settings)
+    progress = Progress(tried)
     found, codes = ceph_files.listed(settings), dict[str, int]()
 
     @contextmanager
@@ -154,14 +160,16 @@ def back_up(settings: Settings, restic: Restic) -> None:
         with noting(f"CephFS:{system}"), ceph_files.mounted(settings, together[0]) as top:
             for volume in (CephVolume(settings, one, top) for one in together):
                 with noting(volume.claim):
-                    _save(restic, volume)
+                    progress.once(volume, partial(_save, restic, volume))
     for block in _blocks(settings):  # last, because each is read whole
         with noting(block.claim):
-            ceph_blocks.back_up(restic, block)
+            progress.once(block, partial(ceph_blocks.back_up, restic, block))
+    if all(code == NO_RETRY for code in codes.values()):  # no retry follows
+        progress.forget()
     if codes:
         left = " ".join(codes)
         raise Failure(f"no complete backup on {settings.machine} of: {left}", min(codes.values()))
-    stamp_saved(settings, JOB)
+    stamp_saved(settings, JOB, progress.oldest)
 
 
 def _remove_snapshots(settings: Settings) -> None:

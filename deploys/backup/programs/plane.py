@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import fcntl
+import os
 import shutil
 import subprocess
 from collections.abc import Iterator
@@ -54,7 +55,9 @@ def explained(text: str) -> Iterator[None]:
         raise Failure(f"{text}: {error}", getattr(error, "code", 1)) from None
 
 
-def stamp_saved(settings: Settings, job: str) -> None:
+def stamp_saved(settings: Settings, job: str, when: float | None = None) -> None:
     """For the status. The job's own stamp is also new if another machine had the turn."""
     with suppress(OSError):  # the backup is made, also if this disk is full
-        (settings.state / "jobs" / f"{job}.saved").touch()
+        (stamp := settings.state / "jobs" / f"{job}.saved").touch()
+        if when:
+            os.utime(stamp, (when, when))

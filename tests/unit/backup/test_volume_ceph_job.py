@@ -2,13 +2,16 @@
 real rbd."""
 
 import json
+import subprocess
+import time
 from collections import defaultdict
 from contextlib import nullcontext
 
 import pytest
 
 from deploys.backup import timers
-from deploys.backup.programs import Failure, ceph_blocks, ceph_files, ceph_images
+from deploys.backup.programs import NO_RETRY, Failure, ceph_blocks, ceph_files, ceph_images
+from homelab import shell
 from tests.unit.backup import test_volume_ceph as files
 from tests.unit.storage.sites import block_volume
 
@@ -116,3 +119,57 @@ def test_a_static_volume_keeps_all_snapshots(plane):
     plane.volumes[1]["spec"]["csi"]["volumeAttributes"]["staticVolume"] = "true"
     plane.snapshots["block/a"] = [LEFT]
     assert (plane.command(), plane.snapshots["block/a"]) == (0, [LEFT])
+
+
+def fail_once(plane):
+    plane.broken = {"a": Failure("no answer")}
+    assert plane.reads() == (1, ["a", "b"])
+    plane.broken = {}
+
+
+def test_a_retry_reads_only_what_has_failed_and_the_next_backup_reads_all(plane):
+    fail_once(plane)
+    between = time.time()
+    assert plane.reads() == (0, ["a"])
+    assert len(plane.kinds()) == 3  # also CephFS was saved once
+    assert plane.stamp.stat().st_mtime < between  # the age of the oldest backup
+    assert plane.reads() == (0, ["a", "b"])
+
+
+def test_a_retry_continues_a_killed_run(plane):
+    plane.broken = {"b": SystemExit("stopped by SIGTERM")}
+    with pytest.raises(SystemExit):
+        plane.command()
+    plane.broken = {}
+    assert plane.reads() == (0, ["b"])
+
+
+@pytest.mark.parametrize("hours", [21, -1])
+def test_an_image_that_keeps_failing_costs_the_others_no_night(plane, monkeypatch, hours):
+    fail_once(plane)
+    now = time.time
+    monkeypatch.setattr(time, "time", lambda: now() + hours * 3600)
+    assert plane.reads() == (0, ["a", "b"])
+
+
+def test_a_retry_reports_a_volume_that_began_anew_without_reading_it(plane):
+    plane.notes["block/b"]["homelab.pvc-b"] = '{"anew": true}'
+    fail_once(plane)
+    assert (plane.reads(), plane.stamp.exists()) == ((NO_RETRY, ["a"]), False)
+    assert plane.reads() == (NO_RETRY, ["a", "b"])
+
+
+def test_a_backup_by_hand_reads_all_and_spares_the_job_nothing(plane):
+    fail_once(plane)
+    plane.broken = {"a": Failure("no answer")}
+    assert plane.reads("backup") == (1, ["a", "b"])
+    assert plane.reads() == (1, ["a", "b"])
+
+
+def test_homelab_backup_reads_all_while_the_job_awaits_its_retry(plane):
+    fail_once(plane)
+    script = shell.script("homelab_tools/backup_now.sh", job=timers.CEPH_VOLUMES.name)
+    script = script.replace("/run/", f"{plane.settings.run}/")
+    stubs = "systemctl() { echo yes; }; journalctl() { :; }\n"
+    subprocess.run(["sh", "-c", stubs + script], check=True)
+    assert plane.reads() == (0, ["a", "b"])
