@@ -100,9 +100,9 @@ def check_before_leaving(plan: Plan, machine: Machine) -> None:
     if host.data.get("cluster"):
         if not ceph.is_ignored(site):  # not without_backup, which leaves out all other volumes too
             raise DeployError(
-                "Ceph's block volumes and buckets have no backup, and a new cluster can't open its "
-                "disks; nothing was changed. Copy what you need, and run `homelab backup` for the "
-                "volumes of ceph-files: docs/applications/storage.md. Then add: "
+                "a reset makes no last backup of Ceph, and a new cluster can't open its disks; "
+                "nothing was changed. Run `homelab backup`, and copy what it leaves out, such as "
+                "buckets: docs/applications/storage.md. Then add: "
                 f"--data ignore_ceph={site.name}"
             )
         _refuse_mounts(run)

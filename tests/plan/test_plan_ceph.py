@@ -118,7 +118,7 @@ def test_a_reset_asks_ceph_unless_the_machine_is_dead(tmp_path, site):
 def test_the_end_of_the_cluster_needs_its_own_consent(tmp_path, site):
     data = (*plans.DRY, "--data", "cluster=homelab")
     ran = pyinfra(tmp_path, site, answered(site), *data, deploy="reset")
-    assert (ran.code, "block volumes and buckets have no backup" in ran.err) == (1, True)
+    assert (ran.code, "no last backup of Ceph" in ran.err) == (1, True)
     data += ("--data", "ignore_ceph=homelab")
     assert pyinfra(tmp_path, site, answered(site), *data, deploy="reset").code == 0
     found = answered(site)
