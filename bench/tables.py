@@ -55,7 +55,9 @@ def _faults(name: str, *wanted: str) -> str:
             cells = "|".join(_cell(one, figure) for figure in shown)
             lines.append(f"|{one.title}|{len(one.runs)}|{cells}|")
     missed = sum(bool(missed_aims(one)) for one in faults)
-    return "\n".join([*lines, "", f"Targets are missed in {missed} of {len(faults)} experiments."])
+    aimed = sum(bool(one.aims) for one in faults)
+    count = f"Targets are missed in {missed} of {aimed} experiments that have one."
+    return "\n".join([*lines, "", count])
 
 
 def _fencing() -> str:

@@ -1,11 +1,9 @@
-"""The filters show exactly the matching findings and their number, and are fast."""
+"""The filters show exactly the matching findings and their number."""
 
 from __future__ import annotations
 
-import time
 from itertools import product
 
-import pytest
 from playwright.sync_api import Page
 
 from homelab.drift.finding import Finding
@@ -19,7 +17,6 @@ SEVERITIES = ("", "critical", "medium", "info")
 MACHINES = ("", "m1", "m4")
 AREAS = ("", "access", "network", "baseline")
 ALL = len(RULES)  # one finding of each rule
-SLOW_S = 5.0  # a generous limit, because this machine may be busy
 
 
 def visible_subjects(page: Page) -> list[str]:
@@ -89,21 +86,14 @@ def test_screen_readers_get_the_number_of_findings(window: Window) -> None:
     assert live["live"] == "polite"
 
 
-def test_a_hundred_machines_and_a_thousand_findings(
-    window: Window, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_a_hundred_machines_and_a_thousand_findings(window: Window) -> None:
+    """Playwright's time-outs catch a hang; bench/report_page.py measures the speed."""
     report = many(100, 1000)
-    began = time.monotonic()
     page = window.show(report)
     wait_for_rendering(page)
-    opened = time.monotonic()
     choose(page, machine="m7", severity="high")
     wait_for_rendering(page)
-    filtered = time.monotonic()
     assert visible_subjects(page) == matching(report, "high", "m7", "")
-    with capsys.disabled():
-        print(f" opened in {opened - began:.2f} s, filtered twice in {filtered - opened:.2f} s ")
-    assert filtered - began < SLOW_S
 
 
 def wait_for_rendering(page: Page) -> None:
