@@ -2,12 +2,14 @@
 
 import os
 import socket
+from contextlib import ExitStack
 from functools import cache
 
 import pytest
 from hypothesis import settings
 
 from homelab.hints import IN_USE_VARIABLE
+from tests import leftovers
 
 pytest.register_assert_rewrite("tests.e2e.support")
 # On a busy machine an example takes longer than the default limit of 200 ms.
@@ -16,6 +18,13 @@ settings.load_profile("homelab")
 # Each HTTPServer looks up its own name, which takes 35 s on GitHub's macOS:
 # https://github.com/actions/runner-images/issues/12162
 socket.getfqdn = cache(socket.getfqdn)
+
+
+def pytest_configure(config):
+    if hasattr(os, "pidfd_open") and not hasattr(config, "workerinput"):  # Linux; no xdist worker
+        stack = ExitStack()
+        stack.enter_context(leftovers.ended_if_killed())
+        config.add_cleanup(stack.close)
 
 
 @pytest.fixture(autouse=True)
