@@ -13,6 +13,7 @@ from types import SimpleNamespace
 import pytest
 from pyinfra.api.exceptions import DeployError
 
+from deploys.backup import documents
 from deploys.backup.programs import volume_sites
 from deploys.backup.volumes import chosen, leftovers, operations, plan, reading
 from deploys.backup.volumes.choice import Request
@@ -28,6 +29,7 @@ from tests.unit.documents.document_sites import lab
 SITE = lab(backup=Backup(repository="s3:nas/a", volumes=True))
 SITE = SITE.replace(machines=(*SITE.machines, SITE.machines[-1].replace(name="w2")))
 RELEASE = Path(__file__).parents[1] / "released/3d8a122b/backup.tar.gz"
+TWO_SITES = Path(__file__).parents[1] / "released/30a72dd1/backup.tar.gz"
 
 
 class Rack:
@@ -205,6 +207,16 @@ def test_the_volumes_of_a_release_are_restored(rack, release, number, node):
         subprocess.run(["tar", "-C", rack.top, "-xf", RELEASE], check=True)
     rack.claim(number, node)
     assert rack.restore() == "old"
+
+
+@pytest.mark.parametrize(("number", "node"), [(1, "w1"), (2, "w2")])
+def test_the_tags_of_0_4_0_tell_this_sites_volume_from_a_newer_one_of_another(rack, number, node):
+    subprocess.run(["tar", "-C", rack.top, "-xf", TWO_SITES], check=True)
+    deployed = documents.settings(SITE, derived.machine(SITE, node))
+    rack.changes = {"site": deployed.site, "fingerprint": deployed.fingerprint}
+    rack.claim(number, node)
+    assert rack.restore() == "old"
+    assert rack.worker(node, number).kinds() == ["consistent"]
 
 
 def test_the_cluster_of_the_last_release_is_read(tmp_path, monkeypatch):

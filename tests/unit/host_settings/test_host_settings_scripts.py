@@ -1,6 +1,8 @@
 """The scripts really run, with the sysctls of the sandbox's own network. systemctl only logs."""
 
 import os
+import shutil
+from pathlib import Path
 
 import pytest
 from pyinfra.operations.apt import APT_UPDATE_FILENAME
@@ -12,6 +14,7 @@ from homelab.site import Host, HostFile
 from operations.layer import apply_script, pack_documents
 from tests.unit.documents.document_sites import lab
 
+RELEASE = Path(__file__).parents[1] / "released/30a72dd1/host-settings.tar.gz"
 SECRET = "correct horse\r\n"
 TTL, PORTS, MEMORY = (
     f"net.ipv4.{n}" for n in ("ip_default_ttl", "ip_local_reserved_ports", "tcp_rmem")
@@ -273,3 +276,19 @@ def test_a_sysctl_that_the_owner_has_set_since_stays(machine, host, released):
     assert [line.split()[0] for line in preview(machine) if "leaves it" in line] == [TTL]
     machine.does(documents.remove_script())
     assert machine.does(f"sysctl {TTL} {MEMORY}") == f"{TTL} = 99\n{memory}"
+
+
+@pytest.mark.parametrize("deploys_first", [False, True])
+def test_the_records_that_0_4_0_wrote_put_all_back(machine, host, deploys_first):
+    machine.does(f"sysctl {TTL}=61 {MEMORY}='4096 90000 150000'")  # as before that deploy
+    before = machine.does(STATE)
+    shutil.copy(RELEASE, machine.path("/tmp/released.tar.gz"))
+    machine.does(f"tar -C / -xpf /tmp/released.tar.gz; sysctl -p {documents.SYSCTL_CONF}")
+    assert machine.does(f"sysctl -n {TTL}; cat /etc/old.conf") == "77\nmine\n"
+    assert preview(machine, host) == []
+    if deploys_first:
+        assert apply(machine, host).code == 0
+    assert [line.split()[0] for line in preview(machine)] == [*OURS]
+    machine.does(documents.remove_script())
+    assert machine.does(STATE) == before
+    assert restarts(machine) == ["try-restart old"]

@@ -1,21 +1,23 @@
 """Who a machine is: the survey's script on real files, the record, and what counts without one."""
 
 import json
-from dataclasses import replace
+from dataclasses import asdict, replace
+from pathlib import Path
 
 import pytest
 
 from deploys.membership.operations import record_script
 from deploys.membership.phases import identity_of
 from deploys.membership.reading import connect_script
-from facts.preflight.identity import Hardware, Member, identify, recorded
+from facts.preflight.identity import Hardware, Member, hardware_of, identify, recorded
 from facts.preflight.survey import parse, script
 from operations.wipe import REMAINS
 from tests.plan.answers import member_lines
-from tests.unit.membership.worlds import LAB
+from tests.unit.membership.worlds import LAB, RACK, World, changed
 from tests.unit.preflight.surveys import bare, capture, listens
 
 CP1, W2 = LAB.machines[0], LAB.machines[-1]
+RELEASE = Path(__file__).parents[1] / "released/30a72dd1/machine.json"
 
 
 def survey(machine, **fields):
@@ -24,6 +26,26 @@ def survey(machine, **fields):
 
 def test_the_record_is_read_as_it_was_written():
     assert recorded(survey(W2)) == identity_of(LAB, W2, survey(W2))
+
+
+def test_the_record_that_0_4_0_wrote_is_found_and_read_whole(machine):
+    machine.write("/var/lib/homelab/machine.json", RELEASE.read_text())
+    found = recorded(parse(machine.sh(script("")).out.splitlines()))
+    assert json.loads(json.dumps(asdict(found))) == json.loads(RELEASE.read_text())
+
+
+def test_the_record_that_0_4_0_wrote_is_compared_with_the_inventory():
+    """Only x4 has a record, and nothing else tells of a health check or of its hardware."""
+    site = RACK.replace(health_check="true")
+    world = World(site, released=True, lines={"x4": [f"@identity {RELEASE.read_text().strip()}"]})
+    assert world.problems(site) == []
+    (dropped,) = world.problems(RACK)
+    assert "health_check" in str(dropped)
+    assert [one.condition for one in world.problems(changed(site, "x4", name="x9"))] == [
+        "another name"
+    ]
+    running = world.running(site)
+    assert running.identities["x4"].hardware == hardware_of(running.surveys["x4"]) != Hardware()
 
 
 @pytest.mark.parametrize("text", ["", "{", "[]", '{"member": 1, "machines": []}', "null"])
