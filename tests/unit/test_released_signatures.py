@@ -5,6 +5,7 @@ Release 222942a counts where 33e5448 agrees with it, as in tests/unit/released/n
 
 import json
 import os
+import re
 import subprocess
 import sys
 
@@ -41,3 +42,26 @@ def test_new_parameters_come_last_and_have_defaults(release, tmp_path):
     assert [name for name in new if new[name] == "gone"] == [], "see homelab/old_names.py"
     broken = {name for name in old if old[name] and not accepts(new[name], old[name])}
     assert broken == REORDERED[release], {name: (old[name], new[name]) for name in broken}
+
+
+def public_api(folder):
+    """The names on that release's page of the public API, and the methods of its classes."""
+    page = (folder / "docs/reference/api.md").read_text()
+    table = page.split("\n## Python\n")[1].split("\n## ")[0]
+    defined = [name.split(":") for name in signatures(folder)]
+    for module, cell in re.findall(r"(?m)^\|`([\w.]+)`\|(.*?)\|", table):
+        listed = re.findall(r"`(\w+)`", cell)
+        yield from (f"{module}:{name}" for name in listed)
+        for place, name in defined:
+            if place.startswith(module) and "." in name and name.split(".")[0] in listed:
+                yield f"{module}:{name}"
+
+
+def test_the_public_api_of_0_4_0_takes_the_same_arguments(tmp_path):
+    """The other names that it added are internal."""
+    folder = unpack("30a72dd1", tmp_path / "old")
+    old = signatures(folder, public_api(folder))
+    new = signatures(REPO, old)
+    assert {"homelab.site:PowerSwitch", "homelab_tools.lab:Lab.fill_disk"} <= {*old}
+    assert [name for name in old if "gone" in (old[name], new[name])] == []
+    assert [name for name in old if old[name] and not accepts(new[name], old[name])] == []
