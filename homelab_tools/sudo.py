@@ -40,10 +40,10 @@ def as_root(command: Sequence[str]) -> list[str]:
     return ["sudo", *secret, "env", *kept, *command]
 
 
-def make_users_folder(folder: Path) -> None:
+def make_users_folder(folder: Path, mode: int = 0o777) -> None:
     """Make a folder that stays the user's, although this process was started by sudo."""
     with suppress(OSError):  # it exists; or the deploy will say why it can't write there
-        folder.mkdir()
+        folder.mkdir(mode)
         if "SUDO_UID" in os.environ and os.geteuid() == 0:
             owner = folder.parent.stat()
             os.chown(folder, owner.st_uid, owner.st_gid, follow_symlinks=False)

@@ -7,7 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from homelab import installation
+from homelab import hints, installation
 from homelab.site import SiteError, load_site
 from homelab_tools import exits, sudo
 from homelab_tools.lab import (
@@ -21,6 +21,7 @@ from homelab_tools.lab import (
     options,
     plan,
     provider,
+    reboots,
     status,
     system,
     twin,
@@ -125,7 +126,11 @@ def run_lab_command(lab: Lab, args: argparse.Namespace) -> int:
         print("\n".join([text, *workstation.summary(lab)]))
         return code
     elif command == "demo":
-        return demo.demo(lab)
+        try:
+            return demo.demo(lab)
+        except KeyboardInterrupt:  # it has switched its machine on again
+            say("the demo is stopped")
+            return 130
     elif command == "ssh":
         return subprocess.run(lab.ssh_argv(args.machine, *args.words), check=False).returncode
     elif command == "logs":
@@ -133,15 +138,21 @@ def run_lab_command(lab: Lab, args: argparse.Namespace) -> int:
     elif command == "conformance":
         return conformance.conformance(lab, args.only, args.focus, args.processes)
     elif command == "run":
-        words = args.words[1:] if args.words[:1] == ["--"] else args.words
-        env = {**os.environ, **lab.environment(), **deploy.environment(lab)}
-        deploy.make_folder()
-        if words[:1] == ["homelab"]:  # root's PATH may not have it
-            words = [*installation.python("homelab_tools.cli"), *words[1:]]
-        return subprocess.run(lab.nsenter(words), env=env, check=False).returncode
+        return run_inside(lab, args.words[1:] if args.words[:1] == ["--"] else args.words)
     else:
         cause_fault(lab, args)
     return 0
+
+
+def run_inside(lab: Lab, words: list[str]) -> int:
+    """Run a command in the lab's network, and return its exit code."""
+    env = {**os.environ, **lab.environment(), **deploy.environment(lab)}
+    deploy.make_folder(lab)
+    if words[:1] == ["homelab"]:  # root's PATH may not have it
+        words = [*installation.python("homelab_tools.cli"), *words[1:]]
+        env.setdefault(hints.COMMAND_VARIABLE, f"{lab.command('run')} -- homelab")
+    with reboots.finishing(lab):
+        return subprocess.run(lab.nsenter(words), env=env, check=False).returncode
 
 
 def cause_fault(lab: Lab, args: argparse.Namespace) -> None:

@@ -75,10 +75,12 @@ def pyinfra(lab: Lab, deploy: str, *options: str) -> list[str]:
     return lab.nsenter(pyinfra_process.command(installation.FILES / INVENTORY, *words))
 
 
-def make_folder() -> None:
-    """If root owned .homelab/, the user's own deploy of the rack could not write there."""
+def make_folder(lab: Lab | None = None) -> None:
+    """Make .homelab/ for the user, whose own deploy writes there and who opens a lab's reports."""
     for folder in (log.FOLDER.parent, log.FOLDER):
         sudo.make_users_folder(working_folder() / folder)
+    if lab:
+        sudo.make_users_folder(timings(lab).parent, 0o700)
 
 
 def timings(lab: Lab) -> Path:
@@ -100,7 +102,7 @@ def deploy(lab: Lab, *options: str, takes: str = "") -> None:
     """Deploy the cluster on the lab's machines. ``takes``: a better forecast than the last time."""
     takes = takes or forecast(timings(lab), lab.created_at(lab.machines()[0].name))
     say(f"deploy ({takes})")
-    make_folder()
+    make_folder(lab)
     started = time.monotonic()
     argv, variables = pyinfra(lab, CLUSTER, *options), environment(lab)
     if {*options} <= {DRY}:  # no option is for pyinfra itself, so the short screen will do

@@ -18,6 +18,7 @@ from homelab_tools.lab import hello, netns, ports, pulls, relay
 from homelab_tools.lab.paths import REPO
 from homelab_tools.lab.shell import run
 from tests.e2e.support.fencing import until
+from tests.e2e.support.power import boots
 from tests.e2e.support.pyinfra import DEPLOY_S
 from tests.e2e.support.rig import OnMachineError
 from tests.registries import IMAGE, Registry
@@ -54,7 +55,7 @@ def home(rig):
     remove()
 
 
-def lab(rig, home, *words):
+def lab(rig, home, *words, codes=(0,)):
     """Run a command as `./nox -s lab` does for the user nobody."""
     user = {"SUDO_UID": str(NOBODY), "SUDO_GID": str(NOBODY), "PYTHONPATH": str(REPO)}
     done = subprocess.run(
@@ -63,7 +64,7 @@ def lab(rig, home, *words):
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=DEPLOY_S,
     )  # fmt: skip
     print(done.stdout)
-    assert done.returncode == 0
+    assert done.returncode in codes
     return done.stdout
 
 
@@ -134,6 +135,26 @@ def test_the_demo_ends_with_the_figure_and_puts_everything_back(rig, home, scree
     assert float(re.search(r"to the last: ([\d.]+) s", said)[1]) <= 10
     assert rig.lab.state(victim) == "up"
     assert hello.exists(rig.lab) == has_page
+
+
+def test_a_drill_reboots_a_container(rig, home, screen):
+    lab(rig, home, "deploy")  # the last test has removed the page
+    page = "http://{}:{}".format(*hello.address(rig.site))
+    before, node = boots(rig), rig.workers[-1]
+    drill = ("homelab", "drill", "reboot", "--machine", node, "--url", page, "-y")
+    assert page in lab(rig, home, "run", "--", *drill, codes=(0, 2))  # 2: a target is missed
+    assert boots(rig)[node] != before[node]
+
+
+def test_a_container_that_is_switched_off_stays_off(rig, home):
+    node = rig.workers[-1]
+    rig.root(node, "systemd-run --on-active=1 --timer-property=AccuracySec=1 systemctl poweroff")
+    try:
+        until("it is off", lambda: rig.lab.state(node) == "off", 180)
+        lab(rig, home, "run", "--", "sleep", "3")
+        assert rig.lab.state(node) == "off"
+    finally:
+        rig.lab.start(node)
 
 
 def test_a_node_pulls_from_the_internet_and_reaches_nothing_else(rig, home, tmp_path):

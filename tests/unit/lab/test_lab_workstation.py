@@ -172,3 +172,14 @@ def test_a_slow_answer_is_shown_as_bad():
 def test_an_application_that_has_not_recovered_gets_no_figure():
     assert "first bad request to the last: 1.4 s" in demo.verdict("w2", BadRequests(200, 7, 1.4))
     assert "to the last" not in demo.verdict("w2", BadRequests(200, 7, 1.4, over=False))
+
+
+def test_the_folder_of_a_labs_reports_is_private_and_the_users(monkeypatch, tmp_path):
+    lab, given = lab_of(1, 1), []
+    monkeypatch.setattr(deploy, "working_folder", lambda: tmp_path)
+    monkeypatch.setenv("SUDO_UID", "1000")
+    monkeypatch.setattr("os.geteuid", lambda: 0)
+    monkeypatch.setattr("os.chown", lambda folder, *_, **__: given.append(folder))
+    deploy.make_folder(lab)
+    assert tmp_path / ".homelab/lab" in given
+    assert (tmp_path / ".homelab/lab").stat().st_mode & 0o777 == 0o700

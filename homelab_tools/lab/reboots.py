@@ -1,0 +1,40 @@
+"""Start node containers again that reboot, because Docker leaves them off."""
+
+import signal
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+
+from homelab_tools.lab.containers import Containers
+from homelab_tools.lab.errors import LabError
+from homelab_tools.lab.faults import Lab
+
+# In a PID namespace, a reboot ends the first process by SIGHUP, and a shutdown by SIGINT: reboot(2).
+REBOOTED = 128 + signal.SIGHUP
+
+
+def finish(lab: Containers) -> None:
+    """Start each container that has ended for a reboot. One that is switched off stays off."""
+    for machine in lab.machines():
+        with suppress(LabError):  # such as a lab that is being removed
+            state = lab.inspect(machine.name)["State"]
+            if not state["Running"] and state["ExitCode"] == REBOOTED:
+                lab.start(machine.name)
+
+
+@contextmanager
+def finishing(lab: Lab) -> Iterator[None]:
+    """Let the machines return from their reboots meanwhile, as VMs do by themselves."""
+    ended = threading.Event()
+
+    def watch() -> None:
+        while isinstance(lab, Containers) and not ended.wait(1):
+            finish(lab)
+
+    thread = threading.Thread(target=watch)
+    thread.start()
+    try:
+        yield
+    finally:
+        ended.set()
+        thread.join()
