@@ -9,7 +9,7 @@ from homelab_tools.lab.containers import Containers
 from homelab_tools.lab.errors import LabError
 from homelab_tools.lab.faults import Lab
 
-# In a PID namespace, a reboot ends the first process by SIGHUP, and a shutdown by SIGINT: reboot(2).
+# In a PID namespace, a reboot ends the first process by SIGHUP, and a halt by SIGINT: reboot(2).
 REBOOTED = 128 + signal.SIGHUP
 
 
