@@ -1,6 +1,5 @@
 """Start node containers again that reboot, because Docker leaves them off."""
 
-import signal
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -9,8 +8,7 @@ from homelab_tools.lab.containers import Containers
 from homelab_tools.lab.errors import LabError
 from homelab_tools.lab.faults import Lab
 
-# In a PID namespace, a reboot ends the first process by SIGHUP, and a halt by SIGINT: reboot(2).
-REBOOTED = 128 + signal.SIGHUP
+REBOOTED = 133  # the exit code that node/container.sh sets
 
 
 def finish(lab: Containers) -> None:

@@ -18,6 +18,11 @@ systemctl --quiet mask \
 # from /etc/sysctl.d.
 rm -f /usr/lib/sysctl.d/*.conf
 
+# Without CAP_SYS_BOOT, a reboot and a shutdown both exit with 0. reboots.py must tell them apart.
+mkdir -p /usr/lib/systemd/system/systemd-reboot.service.d
+printf '[Unit]\nSuccessAction=exit-force\nSuccessActionExitStatus=133\n' \
+    >/usr/lib/systemd/system/systemd-reboot.service.d/lab.conf
+
 # The entry script creates them.
 rm -f /etc/hosts /etc/resolv.conf
 
