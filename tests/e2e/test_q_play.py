@@ -139,7 +139,7 @@ def test_the_demo_ends_with_the_figure_and_puts_everything_back(rig, home, scree
 
 def test_a_drill_reboots_a_container(rig, home, screen):
     lab(rig, home, "deploy")  # the last test has removed the page
-    page = "http://{}:{}".format(*hello.address(rig.site))
+    page = "http://{}:{}".format(*hello.address(rig.site)).removesuffix(":80")
     before, node = boots(rig), rig.workers[-1]
     drill = ("homelab", "drill", "reboot", "--machine", node, "--url", page, "-y")
     assert page in lab(rig, home, "run", "--", *drill, codes=(0, 2))  # 2: a target is missed
