@@ -26,23 +26,36 @@ vms_that_must_stay() {
 		esac
 	done
 }
-dns_pods() { # COMPARISON FORMAT: those on the node, or those on the others
-	$kubectl -n kube-system get pods -l k8s-app=kube-dns --field-selector="spec.nodeName$1$node" -o "$2"
-}
-dns_runs_elsewhere() {
-	dns_pods '!=' 'jsonpath={.items[*].status.conditions[?(@.type=="Ready")].status}' | grep -q True
-}
-# CoreDNS has no disruption budget, and earlier drains can leave all its pods on one node.
-move_one_dns_pod() {
-	# shellcheck disable=SC2046 # a list of words
-	set -- $(dns_pods '=' name)
-	if [ $# -lt 2 ] || dns_runs_elsewhere; then return; fi
-	$kubectl -n kube-system delete "$1" --wait=false >/dev/null || return
+# These waits only spare requests, so the drain goes on after them in any case.
+briefly_until() {
 	end=$(($(date +%s) + (seconds < 60 ? seconds : 60)))
-	until dns_runs_elsewhere || [ "$(date +%s)" -ge "$end" ]; do sleep 1; done
+	until "$1" || [ "$(date +%s)" -ge "$end" ]; do sleep 1; done
+}
+# A node is Ready before it has lost the taints of its own turn. The scheduler would then put all
+# replicas on the one node without them.
+# shellcheck disable=SC2329 # briefly_until calls it
+others_take_pods() {
+	# shellcheck disable=SC2086 # a list of words
+	! $kubectl get $others --no-headers -o 'custom-columns=:spec.unschedulable,:spec.taints[*].key' |
+		grep -v '^true' | grep -qE 'node.kubernetes.io/(unschedulable|not-ready|unreachable)|agent-not-ready'
+}
+dns_pods() { # COMPARISON: the names of the ready ones on the node, or on the others
+	$kubectl -n kube-system get pods -l k8s-app=kube-dns --field-selector="spec.nodeName$1$node" --no-headers \
+		-o 'custom-columns=:metadata.name,:metadata.deletionTimestamp,:status.conditions[?(@.type=="Ready")].status' |
+		awk '$2 == "<none>" && $3 == "True" { print $1 }'
+}
+dns_runs_elsewhere() { [ -n "$(dns_pods '!=')" ]; }
+# CoreDNS has no disruption budget. Its other pod may still be starting, or be on this node too.
+keep_dns() {
+	# shellcheck disable=SC2046 # a list of words
+	set -- $(dns_pods '=')
+	if [ $# = 0 ] || dns_runs_elsewhere; then return; fi
+	[ $# = 1 ] || $kubectl -n kube-system delete pod "$1" --wait=false >/dev/null || return
+	briefly_until dns_runs_elsewhere
 }
 # shellcheck disable=SC2086 # a list of words
 output=$($kubectl wait --for=condition=Ready --timeout="${seconds}s" $others 2>&1) || refuse "$output"
+briefly_until others_take_pods
 output=$(eval "$cordon" 2>&1) || refuse "$output"
 # Neither a friend's pod without a controller nor a friend's budget may stop it: docs/applications/login.md.
 friends=$($kubectl get namespaces -l "$shared" -o name) || refuse 'the API does not answer'
@@ -53,7 +66,7 @@ for namespace in $friends; do
 	output=$($kubectl -n "${namespace#*/}" delete pods --field-selector="spec.nodeName=$node" \
 		--ignore-not-found --grace-period=30 --timeout="${seconds}s" 2>&1) || refuse "$output"
 done
-move_one_dns_pod || :
+keep_dns || :
 # kubectl gives a pod up if a webhook fails once, and KubeVirt's may be among the pods that move.
 left=$seconds end=$(($(date +%s) + seconds))
 for _ in 1 2 3; do

@@ -5,6 +5,8 @@ The answers of kubectl are those of 1.36.4 with a real API server.
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from facts.kubernetes.nodes import DEPLOY
@@ -32,6 +34,7 @@ def evict(
     vms: str = "",
     friends: str = "echo namespace/friends",
     deleted: str = "true",
+    more: str = "",
 ) -> Output:
     """Evicts the pods of w1, with these answers of kubectl. All calls are written to /calls."""
     machine.program(
@@ -39,6 +42,7 @@ def evict(
         f"""#!/bin/sh
 echo "$*" >> /calls
 case "$*" in
+{more}
 *" wait "*) {wait} ;;
 *" drain "*) {drained} ;;
 *" get poddisruptionbudgets "*) echo '{BUDGETS}' ;;
@@ -97,6 +101,48 @@ def test_a_node_is_given_back_without_ending_a_persons_cordon(machine):
     (command,) = drain.accept_pods._inner("w1", "cp1")
     machine.does(command.args[1])
     assert claims(machine) == [False]
+
+
+def answers(pattern, *texts):
+    """A branch for kubectl that prints the texts in turn, and then the last one again."""
+    branches = "".join(f"{n}) echo '{text}' ;; " for n, text in enumerate(texts[:-1], 1))
+    count = f"$(grep -cF -- '{pattern}' /calls)"
+    return f"*'{pattern}'*) case {count} in {branches}*) echo '{texts[-1]}' ;; esac ;;\n"
+
+
+@pytest.mark.parametrize(
+    ("first", "asked"),
+    [
+        ("<none> node.kubernetes.io/unschedulable", 2),
+        ("<none> node-role.kubernetes.io/control-plane,node.cilium.io/agent-not-ready", 2),
+        ("true node.kubernetes.io/unschedulable", 1),
+        ("<none> node-role.kubernetes.io/control-plane", 1),
+    ],
+)
+def test_a_drain_waits_until_the_last_turns_taints_are_gone(machine, first, asked):
+    assert evict(machine, more=answers("spec.taints", first, "<none> <none>")).code == 0
+    assert machine.read("/calls").count("spec.taints") == asked
+
+
+@pytest.mark.parametrize(
+    ("here", "elsewhere", "asked", "deleted"),
+    [
+        ("a <none> True", "b <none> True", 1, []),
+        ("a <none> True", "b <none> False", 3, []),
+        ("a <none> True", "b 2027-01-01T00:00:00Z True", 3, []),
+        ("old <none> False\na <none> True\nb <none> True", "", 3, ["a"]),
+        ("a <none> False", "b <none> False", 0, []),
+    ],
+)
+def test_the_last_ready_dns_pod_stays_until_another_one_is_ready(
+    machine, here, elsewhere, asked, deleted
+):
+    there = answers("nodeName!=w1", elsewhere, elsewhere, "c <none> True")
+    more = there + answers("kube-dns --field-selector=spec.nodeName=w1", here)
+    assert evict(machine, more=more).code == 0
+    before_drain = machine.read("/calls").partition(" drain ")[0]
+    assert before_drain.count("nodeName!=w1") == asked
+    assert re.findall(r"delete pod (\S+)", before_drain) == deleted
 
 
 def test_a_webhook_that_always_fails_fails_the_drain(machine):
