@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Collection, Sequence
 from datetime import UTC, datetime
 
@@ -14,10 +15,11 @@ CORE, DISCOVERY = "/api/v1", "/apis/discovery.k8s.io/v1"
 # The API server drops a write that it could not finish in this time, as when its machine froze:
 # https://github.com/kubernetes/apiserver/blob/v0.36.0/pkg/endpoints/filters/request_deadline.go
 DEADLINE = f"?timeout={ANSWER_S}s"
+ATTEMPTS = 3  # of a write that got no answer, or met an overloaded API server
 
 
 class TakeOut:
-    """The work for one silence of one node. Each pod is tried once, so that none flaps.
+    """The work for one silence of one node. Each pod is taken out once, so that none flaps.
 
     The EndpointSlices come first, because their controller may have died with the node. The pods
     follow, so that the controller agrees. If this process dies between, the controller undoes it.
@@ -26,9 +28,11 @@ class TakeOut:
     def __init__(self, name: str, address: str) -> None:
         self.name, self._address = name, address
         self._tried: set[str] = set()  # the UIDs of pods
+        self._failures: Counter[str] = Counter()
+        self._postponed: set[str] = set()  # until the other pods are out
 
     def run(self, api: Api, silent: Collection[str], confirm: Callable[[], None]) -> bool:
-        """Return False if another writer came between, so that a further call must follow at once.
+        """Return False if a write is to be repeated, so that a further call must follow at once.
 
         ``confirm`` runs before each write, and raises Failure if the reason for it may be gone.
         """
@@ -45,6 +49,9 @@ class TakeOut:
                     changed.update(uids)
                 else:  # an admission policy, or a webhook on that node, must not stop the others
                     self._tried |= uids
+                    self._failures.update(uids)
+                    if error.status in (0, 429) or error.status >= 500:
+                        self._postponed |= {uid for uid in uids if self._failures[uid] < ATTEMPTS}
                     answer = error.status or "no answer"  # a webhook's message may quote the pod
                     say(f"some pods of {self.name} may stay in service: PATCH {path}: {answer}")
                 return False
@@ -64,7 +71,11 @@ class TakeOut:
             if write(path, endpoints.pod_patch(removal.pod, now), [removal]):
                 self._tried.add(removal.uid)
                 say(f"{self.name} is silent: {namespace}/{pod} is out of service")
-        return not changed
+        if changed:
+            return False
+        again, self._postponed = self._postponed, set()
+        self._tried -= again
+        return not again
 
     def _plan(self, api: Api, silent: Collection[str]) -> list[Removal]:
         node = api.items(taint.NODES).get(self.name)

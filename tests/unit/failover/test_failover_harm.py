@@ -186,9 +186,9 @@ def test_a_node_that_has_returned_can_fail_again():
             assert serves(cluster.run(15), "w1")
 
 
-@pytest.mark.parametrize("status", [403, 0])
+@pytest.mark.parametrize(("status", "attempts"), [(403, 1), (0, 3), (429, 3), (500, 3)])
 @pytest.mark.parametrize("refused", ["/pods/web-", "/endpointslices/web"])
-def test_a_refused_write_keeps_no_other_pod_in_service_and_is_not_repeated(status, refused):
+def test_a_refused_write_keeps_no_other_pod_in_service_and_ends(status, attempts, refused):
     with served(0, site(1, 2)) as cluster:
         cluster.workloads.add("wiki", ["w1", "w2"])
         handle, refusals = cluster.workloads.handle, []
@@ -201,9 +201,26 @@ def test_a_refused_write_keeps_no_other_pod_in_service_and_is_not_repeated(statu
 
         cluster.workloads.handle = refuse
         faults.hang(cluster, "w1", FOREVER)
-        assert (cluster.run(20).workloads.serving("wiki"), len(refusals)) == (["w2"], 1)
+        assert (cluster.run(20).workloads.serving("wiki"), len(refusals)) == (["w2"], attempts)
     assert "some pods of w1 may stay in service: PATCH /api" in timeline(cluster)
     assert "denied by a policy" not in timeline(cluster)
+
+
+@pytest.mark.parametrize("status", [0, 429, 504])
+@pytest.mark.parametrize("refused", ["/pods/web-", "/endpointslices/web"])
+def test_a_write_that_fails_once_is_repeated(status, refused):
+    with served(0, site(1, 2)) as cluster:
+        handle, errors = cluster.workloads.handle, [ApiError("busy", status)]
+
+        def refuse(method, path, body):
+            if refused in path and errors:
+                raise errors.pop()
+            return handle(method, path, body)
+
+        cluster.workloads.handle = refuse
+        faults.cable(cluster, "w1", 30)
+        assert (serves(cluster.run(5), "w1"), errors) == (False, [])
+        assert not serves(cluster.run(15), "w1")
 
 
 def test_a_last_endpoint_leaves_when_it_has_a_replacement():
