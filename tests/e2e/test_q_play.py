@@ -18,6 +18,7 @@ from homelab_tools.lab import hello, netns, ports, pulls, relay
 from homelab_tools.lab.paths import REPO
 from homelab_tools.lab.shell import run
 from tests.e2e.support.fencing import until
+from tests.e2e.support.health import wait_until_healthy
 from tests.e2e.support.power import boots
 from tests.e2e.support.pyinfra import DEPLOY_S
 from tests.e2e.support.rig import OnMachineError
@@ -155,6 +156,7 @@ def test_a_container_that_is_switched_off_stays_off(rig, home):
         assert rig.lab.state(node) == "off"
     finally:
         rig.lab.start(node)
+    wait_until_healthy(rig)
 
 
 def test_a_node_pulls_from_the_internet_and_reaches_nothing_else(rig, home, tmp_path):
