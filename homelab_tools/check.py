@@ -289,6 +289,7 @@ def _host_settings(site: Site) -> str:
         "sysctls": {name for host in hosts for name in host.sysctls},
         "modules": {name for host in hosts for name in host.modules},
         "files": {file.path for host in hosts for file in host.files},
+        "mounts": {mount.path for host in hosts for mount in host.mounts},
     }
     return "\n".join(f"{kind}: {', '.join(sorted(kinds[kind]))}" for kind in kinds if kinds[kind])
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import yaml
 
-from homelab.site import Host, HostFile
+from homelab.site import Host, HostFile, HostMount
 
 PAGE = (Path(__file__).resolve().parents[1] / "docs/operate/hosts.md").read_text()
 
@@ -14,6 +14,7 @@ def blocks(language):
     return re.findall(rf"(?ms)^```{language}\n(.*?)^```", PAGE)
 
 
-HOSTS = [eval(text, {"Host": Host, "HostFile": HostFile}) for text in blocks("python")]
-FIRST, NFS, LONGHORN, INITIATOR, GPU, USB = HOSTS
+NAMES = {"Host": Host, "HostFile": HostFile, "HostMount": HostMount}
+HOSTS = [eval(text, NAMES) for text in blocks("python")]
+FIRST, MOUNTS, NFS, LONGHORN, INITIATOR, GPU, USB = HOSTS
 (VOLUME,) = map(yaml.safe_load, blocks("yaml"))

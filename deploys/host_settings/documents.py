@@ -28,11 +28,11 @@ PROGRAMS = "deploys/host_settings/programs"
 def applicable(site: Site, machine: Machine, traits: Traits) -> Host:
     """Return what this layer sets. The limits that the cluster needs are in the cluster's own file.
 
-    A container gets no sysctls and modules, because its kernel is another machine's.
+    A container gets no sysctls, modules and mounts, because its kernel is another machine's.
     """
     host = host_settings.of_machine(site, machine)
     if traits.container:
-        return host.replace(sysctls={}, modules=())
+        return host.replace(sysctls={}, modules=(), mounts=())
     others = {name: value for name, value in host.sysctls.items() if name not in host_owners.LIMITS}
     return host.replace(sysctls=others)
 

@@ -7,7 +7,7 @@ from collections.abc import Generator
 from pyinfra import host, logger
 from pyinfra.api import StringCommand, operation
 
-from deploys.host_settings import undoing
+from deploys.host_settings import mounts, undoing
 from deploys.host_settings.documents import preview_script, remove_script
 from homelab.documents.document import Document, Layer
 from homelab.site.host import Host
@@ -36,6 +36,12 @@ def remove() -> Generator[StringCommand, None, None]:
     """See :func:`deploys.host_settings.documents.remove_script`."""
     _announce(None)
     yield StringCommand(remove_script())
+
+
+@operation()
+def unmount() -> Generator[StringCommand, None, None]:
+    """See :func:`deploys.host_settings.mounts.remove_script`."""
+    yield StringCommand(mounts.remove_script())
 
 
 def _announce(declared: Host | None) -> None:

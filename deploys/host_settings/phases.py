@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import pyinfra
 
-from deploys.host_settings import documents, operations, preflight, subject
+from deploys.host_settings import documents, mounts, operations, preflight, subject
 from facts.layer import LayerState, differences
 from homelab.documents.document import Document
 from homelab.site import derived, host_settings
 from homelab.site.model import Machine
 from operations import gate
 from operations.condition import Condition
+from operations.layer import apply as apply_layer
 from operations.phase import phase
 from operations.quiet import read_quietly
 from operations.run import Run, ask_all, once, refuse
@@ -27,14 +28,19 @@ def _check_all(run: Run) -> None:
     for machine in run.site.machines:
         if subject.declared(run, machine) != host_settings.of_machine(run.site, machine):
             pyinfra.logger.warning(
-                f"preflight: {machine.name} is a container, so it gets no sysctls and modules"
+                f"preflight: {machine.name} is a container, so it gets no sysctls, modules and "
+                "mounts"
             )
-        if any(run.differs(machine, layer) for layer in subject.of_machine(run, machine)):
+        layers = subject.of_machine(run, machine)
+        if _has_old_mounts(run, machine) or any(run.differs(machine, one) for one in layers):
             changed.append(pyinfra.inventory.get_host(machine.name))
 
     def problems(there: pyinfra.api.Host) -> list[str]:
         machine = derived.machine(run.site, there.name)
-        output = read_quietly(there, preflight.look_script(subject.declared(run, machine)))
+        host, had_mounts = subject.declared(run, machine), _has_old_mounts(run, machine)
+        output = read_quietly(there, preflight.look_script(host, had_mounts))
+        for notice in preflight.notices(output):
+            pyinfra.logger.warning(f"{machine.name}: {notice}")
         return [*preflight.problems(output, installs=bool(_missing_packages(run, machine)))]
 
     found = ask_all(changed, problems)
@@ -65,6 +71,15 @@ def install(run: Run, machine: Machine) -> None:
             )
     elif run.differs(machine, documents.REMAINS):
         operations.remove(name="Host settings: put back sysctls and files")
+    if disks := mounts.layer(run.site, host):
+        apply_layer("Host settings: mounts", run, machine, disks)
+    elif _has_old_mounts(run, machine):
+        operations.unmount(name="Host settings: unmount disks and shares")
+
+
+def _has_old_mounts(run: Run, machine: Machine) -> bool:
+    """Return whether the machine has mounts of a deploy, and none is declared."""
+    return not subject.declared(run, machine).mounts and run.differs(machine, mounts.REMAINS)
 
 
 def _missing_packages(run: Run, machine: Machine) -> list[str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from deploys.host_settings import mounts
 from deploys.host_settings.documents import PROGRAMS
 from homelab import shell
 from homelab.site.host import Host
@@ -15,11 +16,18 @@ LATER = re.compile(
 )
 
 
-def look_script(host: Host) -> str:
+def look_script(host: Host, had_mounts: bool = False) -> str:
     paths = [file.path for file in host.files]
-    return shell.script(
+    script = shell.script(
         f"{PROGRAMS}/look.sh", paths=paths, names=host.sysctls, modules=host.modules
     )
+    return script + (mounts.look_script(host) if host.mounts or had_mounts else "")
+
+
+def notices(output: str) -> list[str]:
+    """Return the warnings in the output of :func:`look_script`."""
+    found = (line.partition(" ") for line in output.splitlines())
+    return [f"host.mounts: {text}" for kind, _, text in found if kind == "notice"]
 
 
 def problems(output: str, installs: bool) -> Iterator[str]:
@@ -38,5 +46,7 @@ def problems(output: str, installs: bool) -> Iterator[str]:
                 f"host.sysctls: its kernel has no {name}. Correct the name (`sudo sysctl -a` lists "
                 "them), or add its module to host.modules"
             )
+        elif kind == "mount":
+            yield f"host.mounts: {name}"
         elif kind == "folder":
             yield f"host.files: {name} is a folder. Add the file's name to the path"

@@ -8,5 +8,6 @@ LAYERS = {
     "host-settings": Kind(
         "host", M, "`Host` declares these sysctls, modules and files", "the file's own unit, if any"
     ),
+    "host-mounts": Kind("host", M, "`Host` declares these disks and shares"),
 }
 RULES: dict[str, Rule] = {}

@@ -1,6 +1,6 @@
-"""Only a machine with sysctls, modules or files in its ``Host`` has this layer."""
+"""Only a machine with sysctls, modules, files or mounts in its ``Host`` has these layers."""
 
-from deploys.host_settings import documents, rules
+from deploys.host_settings import documents, mounts, rules
 from homelab.documents.document import Layer
 from homelab.site import host_settings
 from homelab.site.host import Host
@@ -18,12 +18,13 @@ def packages(site: Site, machine: Machine) -> tuple[str, ...]:
 
 
 def of_machine(run: Run, machine: Machine) -> list[Layer]:
-    layer = documents.layer(run.site, declared(run, machine))
-    return [layer] if layer else []
+    host = declared(run, machine)
+    return [one for one in (documents.layer(run.site, host), mounts.layer(run.site, host)) if one]
 
 
 def remains(run: Run, machine: Machine) -> list[Layer]:
-    return [] if of_machine(run, machine) else [documents.REMAINS]
+    names = {layer.name for layer in of_machine(run, machine)}
+    return [one for one in (documents.REMAINS, mounts.REMAINS) if one.name not in names]
 
 
 SUBJECT = Subject(packages=packages, layers=of_machine, remains=remains, rules=rules)

@@ -3,7 +3,7 @@
 from homelab.site.early import refuse, refuse_faulty_sites
 from homelab.site.fault import Fault, SiteError
 from homelab.site.groups import bind, hosts
-from homelab.site.host import Host, HostFile
+from homelab.site.host import Host, HostFile, HostMount
 from homelab.site.load import load_site
 from homelab.site.model import (
     Api,
@@ -39,6 +39,7 @@ __all__ = [
     "Fault",
     "Host",
     "HostFile",
+    "HostMount",
     "Ingress",
     "Kubernetes",
     "Login",

@@ -1,5 +1,5 @@
-"""The owner's packages, sysctls, modules and files. As in ``model.py``, each field's comment is its
-text in docs/reference/settings.md."""
+"""The owner's packages, sysctls, modules, files and mounts. As in ``model.py``, each field's
+comment is its text in docs/reference/settings.md."""
 
 from __future__ import annotations
 
@@ -19,6 +19,14 @@ class HostFile(Declared):
     restart: str | None = None  # a systemd unit to restart after a change
 
 
+class HostMount(Declared):
+    """A disk or an NFS share that the machine mounts. It is never formatted."""
+
+    path: str  # the folder on the machine, such as "/mnt/media"
+    source: str  # "UUID=…" or "LABEL=…" from `lsblk -f`, or "nas.home.arpa:/media"
+    options: tuple[str, ...] = ()  # of mount, after nosuid and nodev: ("ro", "nfsvers=4.1")
+
+
 class Host(Declared):
     """Additions to Debian: docs/operate/hosts.md."""
 
@@ -26,3 +34,4 @@ class Host(Declared):
     sysctls: Mapping[str, str] = MappingProxyType({})  # {"vm.swappiness": "10"}
     modules: tuple[str, ...] = ()  # kernel modules to load
     files: tuple[HostFile, ...] = ()  # written after the packages are installed
+    mounts: tuple[HostMount, ...] = ()  # disks and NFS shares

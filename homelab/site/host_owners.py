@@ -91,7 +91,8 @@ FILES = {
     "/etc/nftables.conf": "a mistake would cut the machines off, without a rollback",
     "/etc/ssh/* /etc/sudoers* /etc/pam.d/* /etc/passwd /etc/shadow /etc/group /etc/gshadow "
     "*/.ssh/authorized_keys*": "a mistake would lock the deploy out",
-    "/etc/fstab /etc/machine-id": "it is different on each installation",
+    "/etc/fstab": "the machine needs its own lines to boot; declare disks and shares in `mounts`",
+    "/etc/machine-id": "it is different on each installation",
     "/var/run/* /var/lock/*": "it would be gone after a boot",
 }  # fmt: skip
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from homelab.site.host import Host, HostFile
+from homelab.site.host import Host, HostFile, HostMount
 from homelab.site.model import Machine, Site
 from homelab.site.text_file import SAVE_AS_UTF8, TextFileError
 
@@ -17,12 +17,19 @@ def of_machine(site: Site, machine: Machine) -> Host:
     common, own = site.host, machine.host
     files = {file.path: file for file in (*common.files, *own.files)}
     sysctls = {**common.sysctls, **own.sysctls}
+    mounts = {mount.path: mount for mount in (*common.mounts, *own.mounts)}
+    needed = ["e2fsprogs"] * bool(mounts) + ["nfs-common"] * any(map(is_nfs, mounts.values()))
     return Host(
-        packages=tuple(sorted({*common.packages, *own.packages})),
+        packages=tuple(sorted({*common.packages, *own.packages, *needed})),
         sysctls={name: " ".join(sysctls[name].split()) for name in sorted(sysctls)},
         modules=tuple(dict.fromkeys((*common.modules, *own.modules))),
         files=tuple(files[path] for path in sorted(files)),
+        mounts=tuple(mounts[path] for path in sorted(mounts)),
     )
+
+
+def is_nfs(mount: HostMount) -> bool:
+    return ":" in mount.source
 
 
 def mode_of(file: HostFile) -> int:

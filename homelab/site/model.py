@@ -381,4 +381,4 @@ class Site(Declared):
     disk_strict: bool = True  # False: a slow disk is only a warning
     lock: Lock = Lock()  # from the lock file; do not declare it
     peers: tuple[Peer, ...] = ()  # from the inventories in mesh.peers; do not declare it
-    host: Host = Host()  # packages, sysctls, modules and files of all machines
+    host: Host = Host()  # packages, sysctls, modules, files and mounts of all machines

@@ -43,6 +43,7 @@ from homelab.site.rules import (
     mesh,
     mirrors,
     monitors,
+    mounts,
     names,
     nics,
     notify,
@@ -100,6 +101,7 @@ SUBJECTS = (
     updates,
     deploys,
     host,
+    mounts,
     timings,
 )
 RULES: dict[str, Rule] = {rule_id(rule): rule for subject in SUBJECTS for rule in rules_of(subject)}

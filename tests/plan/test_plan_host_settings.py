@@ -4,7 +4,7 @@ import hashlib
 
 import pytest
 
-from deploys.host_settings import documents
+from deploys.host_settings import documents, mounts
 from homelab.site import load_site
 from tests.plan import answers, plans
 from tests.plan.cli import pyinfra, save_kubeconfig
@@ -98,3 +98,22 @@ def test_each_path_that_is_no_longer_declared_is_named_once(tmp_path, flags):
     assert run.code == 0, run.err[-3000:]
     assert run.err.count("cp2: /etc/motd is no longer declared: the deploy deletes it") == 1
     assert run.err.count("cp3: /srv/notes is no longer declared: the deploy leaves it") == 1
+
+
+def test_mounts_are_checked_first_and_removed_where_none_is_declared(tmp_path):
+    site = inventory(tmp_path, "rack")
+    mount = 'mounts=(HostMount(path="/mnt/a", source="LABEL=a"),),'
+    text = site.read_text().replace("HostFile,", "HostFile, HostMount,")
+    site.write_text(text.replace("packages=", f"{mount}packages="))
+    found = answers.declared(load_site(site))
+    edit(found, "x99-1", "L host-mounts", "L host-mounts\nN /mnt/a is not mounted")
+    edit(found, "x99-3", "L host-mounts", f"L host-mounts\nU {mounts.PROGRAM}")
+    found["x99-3"].insert(0, ("def _obstacle", "notice /mnt/a is no longer declared"))
+    run = pyinfra(tmp_path, site, found, *plans.DRY)
+    steps = dict(run.changes)
+    assert steps["Host settings: mounts"] == ["x99-1"]
+    assert steps["Host settings: unmount disks and shares"] == ["x99-3"]
+    assert run.err.count("x99-3: host.mounts: /mnt/a is no longer declared") == 1
+    found["x99-1"].insert(0, ("def _obstacle", "mount /mnt/a: no disk has LABEL=a"))
+    run = pyinfra(tmp_path, site, found, *plans.DRY)
+    assert (run.code, run.errors[1]) == (1, "x99-1: host.mounts: /mnt/a: no disk has LABEL=a")

@@ -7,7 +7,11 @@ import pytest
 from homelab import shell
 from tests.unit.operations.sandbox import tool
 
-PROGRAMS = ("deploys/balancer/programs/drain.py", "deploys/removal/programs/listen.py")
+PROGRAMS = (
+    "deploys/balancer/programs/drain.py",
+    "deploys/removal/programs/listen.py",
+    "deploys/host_settings/programs/mounts.py",
+)
 LOAD = """import sys
 from importlib.machinery import PathFinder
 class Minimal:

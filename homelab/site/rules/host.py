@@ -11,7 +11,7 @@ from homelab.site import host_owners
 from homelab.site.fault import Fault, show_value
 from homelab.site.host import Host, HostFile
 from homelab.site.host_settings import read_secret
-from homelab.site.model import Site
+from homelab.site.model import Machine, Site
 from homelab.site.rules.access import stat_file
 from homelab.site.rules.meant import BOOLS
 from homelab.site.rules.rule import items, machines, repeated_keys, rule
@@ -32,7 +32,7 @@ UNIT = re.compile(r"\w[\w.@:-]{0,200}", re.ASCII)
 @rule
 def host_package(site: Site) -> Iterator[Fault]:
     """A package has a name of Debian's form, and does not work against the cluster."""
-    for path, host in _hosts(site):
+    for path, host in declared_hosts(site):
         for field, name in items(f"{path}.packages", host.packages):
             if not PACKAGE.fullmatch(name):
                 fix = 'write each name by itself, without a version: ("nfs-common", "open-iscsi")'
@@ -44,7 +44,7 @@ def host_package(site: Site) -> Iterator[Fault]:
 @rule
 def host_module(site: Site) -> Iterator[Fault]:
     """A module is only a name."""
-    for path, host in _hosts(site):
+    for path, host in declared_hosts(site):
         for field, name in items(f"{path}.modules", host.modules):
             if not MODULE.fullmatch(name):
                 fix = 'write it like "iscsi_tcp"; options belong into a file in /etc/modprobe.d'
@@ -54,7 +54,7 @@ def host_module(site: Site) -> Iterator[Fault]:
 @rule
 def host_sysctl(site: Site) -> Iterator[Fault]:
     """A sysctl has a full name and one line as its value, and the cluster does not depend on it."""
-    for path, host in _hosts(site):
+    for path, host in declared_hosts(site):
         for name, value in host.sysctls.items():
             field = f"{path}.sysctls[{show_value(name)}]"
             if not SYSCTL.fullmatch(name) or len(name) > MOST_IN_PATH:
@@ -108,7 +108,7 @@ def host_file_path(site: Site) -> Iterator[Fault]:
 def host_file_repeated(site: Site) -> Iterator[Fault]:
     """One list has each path once, and no machine gets a file in place of another one's folder."""
     common = _paths("host", site.host)
-    for path, host in _hosts(site):
+    for path, host in declared_hosts(site):
         own = _paths(path, host)
         for field, first, name in repeated_keys((f, name, name) for f, name in own):
             yield Fault(field, name, f"is the same as {first}", "remove one of them")
@@ -192,20 +192,21 @@ def host_file_restart(site: Site) -> Iterator[Fault]:
             yield Fault(f"{field}.restart", file.restart, f"is refused: {why}", fix)
 
 
-def _hosts(site: Site) -> Iterator[tuple[str, Host]]:
+def declared_hosts(site: Site) -> Iterator[tuple[str, Host]]:
     """Those that are declared, with their paths."""
     hosts = [("host", site.host), *((f"{path}.host", m.host) for path, m in machines(site))]
-    return ((path, host) for path, host in hosts if host != Site.host)
+    given = ((path, host) for path, host in hosts if host is not Machine.host)  # spares comparisons
+    return ((path, host) for path, host in given if host != Site.host)
 
 
 def _files(site: Site) -> Iterator[tuple[str, HostFile]]:
-    for path, host in _hosts(site):
-        yield from _complete(path, host)
+    for path, host in declared_hosts(site):
+        yield from complete_files(path, host)
 
 
-def _complete(path: str, host: Host) -> list[tuple[str, HostFile]]:
+def complete_files(path: str, host: Host) -> list[tuple[str, HostFile]]:
     return [(f, file) for f, file in items(f"{path}.files", host.files) if hasattr(file, "path")]
 
 
 def _paths(path: str, host: Host) -> list[tuple[str, str]]:
-    return [(f"{field}.path", file.path) for field, file in _complete(path, host)]
+    return [(f"{field}.path", file.path) for field, file in complete_files(path, host)]

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from homelab.site.declared import MISSING, Declared, fields
 from homelab.site.fault import SECRET_FIELD
-from homelab.site.host import HostFile
+from homelab.site.host import HostFile, HostMount
 from homelab.site.model import Bgp, Platform
 from homelab.site.rules.hints import KEYS, SYNONYMS, choices_of, fits, is_record, read_hint
 from homelab.site.rules.rule import closest_name
@@ -26,6 +26,8 @@ OTHER_WAYS: dict[tuple[type[Declared], str], str] = {
         (Mirror, "user username password", "name a file with USER:PASSWORD as login_file"),
         (Mirror, "insecure skip_verify", "declare its certificate as ca, or use an http:// URL"),
         (HostFile, "source src", 'write content=Path("FILE").read_text(), or secret_file="FILE"'),
+        (HostMount, "uuid label device what src", 'write source="UUID=…" or source="LABEL=…"'),
+        (HostMount, "type fstype format", "remove it: the type is detected, and nothing formatted"),
         (Platform, "url", "write it as repository"),
         (Platform, "branch tag", "write it as revision"),
         (Bgp, "password", "remove it, also on the router: the sessions have no password"),

@@ -22,7 +22,7 @@ from tests.unit.deploys.test_deploys_layers import run_of
 from tests.unit.documents.document_sites import lab, rack
 
 INVENTORY = """
-from homelab.site import Host, HostFile, load_site
+from homelab.site import Host, HostFile, HostMount, load_site
 
 _rack = load_site({rack!r})
 _site = _rack.replace(host={host}, machines=[m.replace(host={host}) for m in _rack.machines])
@@ -44,7 +44,7 @@ def write(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("text", "host"), [*zip(host_page.blocks("python"), host_page.HOSTS, strict=True)], ids=range(6)
+    ("text", "host"), [*zip(host_page.blocks("python"), host_page.HOSTS, strict=True)], ids=range(7)
 )
 def test_an_example_of_the_manual_loads_unchanged(write, text, host):
     site = load_site(write(text))

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from homelab.site import Host, HostFile
+from homelab.site import Host, HostFile, HostMount
 from tests.unit.site.cases.case import Case
 
 OWN = "machines[1].host"
 MOTD = HostFile(path="/etc/motd", content="x")
+DISK = HostMount(path="/srv/disk", source="LABEL=My Disk")
 
 
 def file(rule: str, field: str, **values: object) -> Case:
@@ -17,7 +18,35 @@ def file(rule: str, field: str, **values: object) -> Case:
     )
 
 
+def mount(rule, field, **values):
+    where = f"{OWN}.mounts[0].{field}"
+    return (f"host-mount-{rule}", where, {OWN: Host(mounts=(DISK.replace(**values),))})
+
+
 CASES: list[Case] = [
+    *(
+        mount("path", "path", path=path)
+        for path in ("mnt/a", "/mnt/a/", "/mnt/../etc", "/mnt", "/var/lib/etcd", "/mnt/a b")
+    ),
+    *(
+        mount("source", "source", source=source)
+        for source in ("/dev/sdb1", 'UUID="0A1B-2C3D"', "//nas/media", "nas:media", "LABEL=a\nb")
+    ),
+    *(
+        mount("option", "options[0]", options=(option,))
+        for option in ("ro,noatime", "noauto", "x-systemd.automount", "bind", "ro 0 0")
+    ),
+    ("host-mount-overlap", "host.mounts[1].path", {"host.mounts": (DISK, DISK)}),
+    (
+        "host-mount-overlap",
+        f"{OWN}.mounts[0].path",
+        {"host.mounts": (DISK,), OWN: Host(mounts=(DISK.replace(path="/srv/disk/a"),))},
+    ),
+    (
+        "host-mount-overlap",
+        f"{OWN}.files[0].path",
+        {"host.mounts": (DISK,), OWN: Host(files=(MOTD.replace(path="/srv/disk/a"),))},
+    ),
     *(
         ("host-package", "host.packages[0]", {"host.packages": (name,)})
         for name in ("a b", "curl-", "curl=8", "chrony", "ufw")
