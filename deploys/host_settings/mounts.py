@@ -29,7 +29,8 @@ DISK_AT_BOOT = "x-systemd.device-timeout=30"
 UNIT = f"""
 [Unit]
 Description=Mount the disks and shares that were missing at the boot
-After=network-online.target
+# At a boot, the mounts' own units come first.
+After=network-online.target kubelet.service
 
 [Service]
 ExecStart={PROGRAM} retry
@@ -60,8 +61,8 @@ def layer(site: Site, host: Host) -> Layer | None:
             Document(PROGRAM, program, 0o755),
             Document(f"{UNITS}/{SERVICE}", unit(site, __name__, UNIT)),
         ),
-        activate=f"set -e\n{PROGRAM} apply {lines}\n{enable_unit(SERVICE)}"
-        f"systemctl restart {SERVICE}",
+        activate=f"set -e\n{enable_unit(SERVICE)}systemctl stop {SERVICE}\n"
+        f"trap 'systemctl start {SERVICE}' EXIT\n{PROGRAM} apply {lines}",
         units=(SERVICE,),
         live=f"{PROGRAM} verify {lines}",
     )

@@ -20,6 +20,7 @@ from tests.installed import nas
 from tests.installed.machine import reboot
 from tests.vms.twin import MACHINE
 
+pytestmark = pytest.mark.foundation  # each test starts where the one before has ended
 DISK, SHARE = MOUNTS.mounts
 SHARE = SHARE.replace(source=f"{GATEWAY}:/media")
 IMAGE, SEEN = "/var/disk.img", "/run/kubelet-saw"
@@ -34,6 +35,7 @@ DefaultDependencies=no
 After=systemd-remount-fs.service systemd-udevd.service
 [Service]
 Type=oneshot
+RemainAfterExit=yes
 ExecStart=sh -c 'modprobe loop; losetup --find {IMAGE}'
 [Install]
 WantedBy=sysinit.target
@@ -65,7 +67,7 @@ def folder(rig):
 
 
 @pytest.fixture
-def start_nas(folder, request):
+def start_nas(folder):
     with ExitStack() as stack:
         own = Path(stack.enter_context(TemporaryDirectory(dir=folder)))
         yield lambda: stack.enter_context(nas.serving(own, str(GATEWAY), "iqn.2026-01.a.b:c"))
@@ -145,8 +147,11 @@ def test_without_them_it_boots_takes_no_writes_and_mounts_them_later(rig, start_
 def test_a_busy_disk_stays_and_a_removed_one_keeps_its_data(rig):
     deploy(rig, DISK.replace(options=("ro",)))
     assert (mounted(rig), writes_as_a_pod(rig, DISK.path)) == ([DISK.path], False)
-    rig.root(MACHINE, f"systemd-run --unit=user --working-directory={DISK.path} sleep 900")
-    assert "target is busy" in deploy(rig, code=1).output
+    assert "mount:" in deploy(rig, DISK.replace(options=("noatiem",)), code=1).output
+    assert mounted(rig) == [DISK.path]
+    pod = f"unshare --mount sh -c 'mount --bind {DISK.path} /opt; sleep 900'"
+    rig.root(MACHINE, f"systemd-run --unit=user {pod}")
+    assert "uses it. Stop" in deploy(rig, code=1).output
     rig.root(MACHINE, "systemctl stop user")
     assert f"{DISK.path} is no longer declared" in deploy(rig).output
     left = "ls /mnt; grep mnt /etc/fstab; find /etc/systemd /usr/local -name '*mounts*'"

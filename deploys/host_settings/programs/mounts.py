@@ -15,10 +15,11 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
-FSTAB, MOUNTINFO = "/etc/fstab", "/proc/self/mountinfo"
+FSTAB, PROC = "/etc/fstab", "/proc"
 MARK = "x-homelab"  # mount ignores options that begin with "x-": mount(8)
 COMMAND_S, RETRY_S = 90, 15
 
@@ -72,14 +73,42 @@ def _run(*words: str) -> str:
     except subprocess.TimeoutExpired:
         raise MountError(f"{words[0]} has not ended within {COMMAND_S} s") from None
     if done.returncode:
-        raise MountError(done.stderr.strip().partition("\n")[0] or f"{words[0]} has failed")
+        raise MountError(" ".join(done.stderr.split()) or f"{words[0]} has failed")
     return done.stdout
+
+
+def _mounts_of(process: str) -> Iterator[tuple[str, str, str]]:
+    """Yield each mount's path, its source, and the number of its file system: proc(5)."""
+    for line in _read(f"{PROC}/{process}/mountinfo").splitlines():
+        before, after = (part.split(" ") for part in line.split(" - ", 1))
+        yield _unescape(before[4]), _unescape(after[1]), before[2]
 
 
 def mounted() -> dict[str, str]:
     """Return the source of each mount. A look at the folder itself would hang on a dead NAS."""
-    rows = (line.partition(" - ") for line in _read(MOUNTINFO).splitlines())
-    return {_unescape(a.split(" ")[4]): _unescape(b.split(" ")[1]) for a, _, b in rows}
+    return {path: source for path, source, _ in _mounts_of("self")}
+
+
+def _container_with(path: str) -> str:
+    """Return a process in whose namespace this mount would stay; "" if there is none.
+
+    A pod's bind mount does not make umount fail, and goes on writing to the disk. A copy of the
+    node's whole tree, as in a sandboxed service or node-exporter, follows the unmount.
+    """
+    own = [*_mounts_of("self")]
+    source, number = {one[0]: one[1:] for one in own}[path]
+    system = {one[0]: one[2] for one in own}["/"]
+    for process in Path(PROC).glob("[0-9]*"):
+        with suppress(OSError):  # it has ended
+            theirs = [*_mounts_of(process.name)]
+            roots = [one[0].rstrip("/") for one in theirs if one[2] == system]
+            copies = {root + one[0] for root in roots for one in own}
+            for place, its_source, its_number in theirs:
+                # Two exports of one NAS may share their number.
+                is_part = f"{its_source}/".startswith(f"{source.rstrip('/')}/")
+                if its_number == number and is_part and place not in copies:
+                    return process.name
+    return ""
 
 
 def devices(source: str) -> dict[str, str]:
@@ -132,6 +161,8 @@ def look(lines: str) -> Iterator[str]:
             yield f"{'notice' if entry in written else 'mount'} {entry.path}: {why}"
         elif entry in written and entry.path not in mounted():
             yield f"notice {entry.path} is not mounted. The deploy tries it, and goes on"
+        elif entry.path in mounted() and entry.path not in {one.path for one in written}:
+            yield f"notice {entry.path} is mounted already, and gets its options at the next boot"
     declared = {entry.path for entry in entries(lines)}
     for entry in written:
         if entry.is_ours and entry.path not in declared:
@@ -149,6 +180,12 @@ def _protect(path: str) -> None:
     _run("unshare", "--mount", "sh", "-c", script, path)
 
 
+def _unprotect(path: str) -> None:
+    if path not in mounted() and Path(path).is_dir() and not Path(path).is_symlink():
+        _run("chattr", "-i", path)
+        _run("rmdir", "--ignore-fail-on-non-empty", path)
+
+
 def _mount(entry: Entry) -> None:
     if entry.path not in mounted():
         # mount.nfs would try for two minutes, and then not name the cause: nfs(5).
@@ -159,6 +196,8 @@ def _mount(entry: Entry) -> None:
 def _unmount(path: str) -> None:
     if path in mounted():
         try:
+            if process := _container_with(path):
+                raise MountError(f"the container of the process {process} uses it.")
             _run("umount", "--no-canonicalize", path)
         except MountError as error:
             raise MountError(f"{error} Stop what uses it, and deploy again") from None
@@ -176,7 +215,7 @@ def _save(written: list[Entry], lines: str) -> None:
             file.flush()
             os.fsync(file.fileno())
         new.replace(FSTAB)
-    _run("systemctl", "daemon-reload")  # systemd unmounts a disk that its old unit does not name
+    _run("systemctl", "daemon-reload")
 
 
 def _add(entry: Entry, lines: str) -> None:
@@ -184,20 +223,25 @@ def _add(entry: Entry, lines: str) -> None:
     written = entries(_read(FSTAB))
     if why := _obstacle(entry, written):
         raise MountError(why)
-    others = [one for one in written if one.path != entry.path]
-    if others != written:
+    old = [one for one in written if one.path == entry.path]
+    if old:
         _unmount(entry.path)
-        _save(others, lines)
-    _protect(entry.path)
-    _mount(entry)
-    _save([*others, entry], lines)
+    try:
+        _protect(entry.path)
+        _mount(entry)
+    except MountError:
+        with suppress(MountError):
+            if old:
+                _mount(old[-1])
+            else:
+                _unprotect(entry.path)
+        raise
+    _save([*(one for one in written if one not in old), entry], lines)
 
 
 def _remove(entry: Entry) -> None:
     _unmount(entry.path)
-    if Path(entry.path).is_dir() and not Path(entry.path).is_symlink():
-        _run("chattr", "-i", entry.path)
-        _run("rmdir", "--ignore-fail-on-non-empty", entry.path)
+    _unprotect(entry.path)
     _save([one for one in entries(_read(FSTAB)) if one != entry], "")
 
 
@@ -238,15 +282,17 @@ def verify(lines: str) -> Iterator[str]:
 def retry() -> None:
     """Mount what was missing at the boot, as after a power cut that the NAS outlasts.
 
-    Each one is mounted only once, so that the owner can unmount a disk to repair it.
+    Each one is mounted only once, so that the owner can unmount a disk to repair it. Not by its
+    unit, for which each restart of kubelet would wait.
     """
-    waiting = {entry.path for entry in entries(_read(FSTAB))}
+    waiting = entries(_read(FSTAB))
     while waiting:
-        waiting &= {entry.path for entry in entries(_read(FSTAB)) if entry.is_ours}
-        waiting -= mounted().keys()
-        for path in sorted(waiting):
-            if not subprocess.run(["systemctl", "start", path]).returncode:
-                waiting.remove(path)
+        written = entries(_read(FSTAB))
+        waiting = [one for one in waiting if one.is_ours and one in written]
+        for entry in [*waiting]:
+            with suppress(MountError):
+                _mount(entry)
+                waiting.remove(entry)
         time.sleep(RETRY_S * bool(waiting))
 
 

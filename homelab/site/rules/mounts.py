@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from fnmatch import fnmatchcase
 
 from homelab.site.fault import Fault
-from homelab.site.host import Host, HostMount
+from homelab.site.host import Host, HostFile, HostMount
 from homelab.site.model import Site
 from homelab.site.rules.host import MOST_IN_PATH, PATH, complete_files, declared_hosts
 from homelab.site.rules.rule import items, rule
@@ -99,5 +99,6 @@ def _complete(path: str, host: Host) -> list[tuple[str, HostMount]]:
 
 
 def _places(path: str, host: Host) -> list[tuple[str, str]]:
-    both = (*complete_files(path, host), *_complete(path, host))
+    both: list[tuple[str, HostFile | HostMount]]
+    both = [*complete_files(path, host), *_complete(path, host)]
     return [(f"{field}.path", one.path) for field, one in both]

@@ -14,6 +14,7 @@ from homelab.site import Host, HostMount, host_settings, validate
 from tests.unit.documents.document_sites import lab
 
 OWN = "# mine\n/dev/vda / ext4 defaults 0 1\n/swap none swap sw\n"
+ROOT = "1 1 8:1 / / rw - ext4 /dev/vda rw\n"
 
 
 class KilledError(Exception):
@@ -22,7 +23,8 @@ class KilledError(Exception):
 
 class Model:
     def __init__(self, folder):
-        self.fstab, self.info = folder / "fstab", folder / "mountinfo"
+        self.fstab, self.info = folder / "fstab", folder / "proc/self/mountinfo"
+        self.info.parent.mkdir(parents=True)
         self.fstab.write_text(OWN)
         self.disks = {"/dev/sdb1": ("1111-AAAA", r"M\xc3\xa4x\x20Disk"), "/dev/sdc": ("", "")}
         self.mounts, self.immutable, self.commands_left = {}, set(), -1
@@ -33,7 +35,7 @@ class Model:
 
     def publish(self):
         rows = (f"1 1 0:1 / {path} rw - x {source} rw\n" for path, source in self.mounts.items())
-        self.info.write_text("".join(rows))
+        self.info.write_text(ROOT + "".join(rows))
 
     def run(self, name, *words):
         if name == "lsblk":
@@ -64,7 +66,7 @@ class Model:
 @pytest.fixture
 def model(tmp_path, monkeypatch):
     model = Model(tmp_path.resolve())
-    for name, value in (("FSTAB", model.fstab), ("MOUNTINFO", model.info), ("_run", model.run)):
+    for name, value in (("FSTAB", model.fstab), ("PROC", tmp_path / "proc"), ("_run", model.run)):
         monkeypatch.setattr(mounts, name, value)
     return model
 
@@ -127,6 +129,33 @@ def test_only_a_mount_that_never_worked_fails_a_deploy(model):
     assert refusals(*both) == call(mounts.apply, *both) == []
     assert len(preflight.notices("\n".join(call(mounts.look, *both)))) == 2
     assert call(mounts.verify, *both) == [f"{one.path} is not mounted" for one in both]
+
+
+def test_a_failed_change_leaves_the_old_mount_and_a_failed_first_one_no_folder(model):
+    assert call(mounts.apply, model.disk) == []
+    model.nas_is_up = False
+    assert len(call(mounts.apply, model.disk.replace(source="nas:/typo"), model.share)) == 2
+    assert call(mounts.verify, model.disk) == []
+    assert (model.immutable, Path(model.share.path).exists()) == ({model.disk.path}, False)
+
+
+@pytest.mark.parametrize(
+    ("system", "place", "stays"),
+    [
+        ("/", "{}", False),
+        ("/host", "/host{}", False),
+        ("/etc/hosts", "{}", True),
+        ("/", "/a", True),
+    ],
+)
+def test_a_disk_stays_while_a_container_has_it(model, tmp_path, system, place, stays):
+    call(mounts.apply, model.disk)
+    (tmp_path / "proc/77").mkdir()
+    (tmp_path / "proc/77/mountinfo").write_text(
+        f"1 1 8:1 / {system} rw - ext4 /dev/vda rw\n"
+        f"2 1 0:1 / {place.format(model.disk.path)} rw - ext4 /dev/sdb1 rw\n"
+    )
+    assert ("process 77" in "".join(call(mounts.apply)), bool(model.mounts)) == (stays, stays)
 
 
 def test_a_machines_mount_replaces_the_sites_and_nfs_brings_its_package():
