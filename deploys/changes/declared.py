@@ -7,8 +7,15 @@ from collections.abc import Iterable, Iterator
 from pathlib import PurePosixPath
 
 from deploys.changes.programs.items import Key
+from homelab.documents import drift_timer
 from homelab.documents.document import Document, Layer
 from homelab.site.model import Machine
+
+# The owner installs drift's timer by hand, as docs/operate/drift.md says.
+_TIMER = {
+    ("unit", f"{drift_timer.NAME}.timer"),
+    *(("new file", path) for path in (*drift_timer.FILES, str(drift_timer.ENVIRONMENT))),
+}
 
 
 def declared(machine: Machine, layers: Iterable[Layer], packages: Iterable[str]) -> set[Key]:
@@ -18,7 +25,7 @@ def declared(machine: Machine, layers: Iterable[Layer], packages: Iterable[str])
         found |= {("unit", name) for name in layer.units}
         found |= {("file", path) for path in layer.absent}
         found |= {key for document in layer.documents for key in _of(document)}
-    return found
+    return found | _TIMER
 
 
 def _of(document: Document) -> Iterator[Key]:

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 NAME = "homelab-drift"
+FILES = tuple(f"/etc/systemd/system/{NAME}.{kind}" for kind in ("service", "timer"))
 STATE = Path("/var/lib") / NAME  # a link into private/, which only root can enter
 ENVIRONMENT = Path("/etc") / f"{NAME}.env"  # the variables of --webhook
 # The service sees these folders empty, except for bound paths: ProtectHome= and PrivateTmp=.

@@ -149,6 +149,14 @@ def reports(rig: Rig, name: str) -> list[dict[str, Any]]:
     return [json.loads(line) for line in text.splitlines()]
 
 
+def others(report):
+    """Its findings, without the two changes of this module: the drop-ins and the receiver."""
+    own = ("/etc/systemd/system/homelab-drift.service.d", "receiver.service ")
+    changes = [one for one in report["findings"] if one["subject"].startswith(own)]
+    assert sorted(one["rule"] for one in changes) == ["change.file", "change.unit"]
+    return [one for one in report["findings"] if one not in changes]
+
+
 def test_the_service_reads_all_machines_and_writes_only_its_own_folder(
     rig: Rig, worker: str
 ) -> None:
@@ -156,7 +164,7 @@ def test_the_service_reads_all_machines_and_writes_only_its_own_folder(
     rig.root(worker, "touch /run/before")
     assert run_service(rig, worker) == "success"
     (report,) = reports(rig, worker)
-    assert report["findings"] == []
+    assert others(report) == []
     assert [unit["name"] for unit in report["rack"]] == [m.name for m in rig.site.machines]
     elsewhere = "find /etc /home /opt /root /srv /usr -newer /run/before ! -type d"
     assert rig.root(worker, elsewhere).split() == []
@@ -176,7 +184,7 @@ def test_a_run_with_findings_is_a_success_and_is_logged(rig: Rig, worker: str) -
         assert run_service(rig, worker) == "success"
     finally:
         rig.root(edited.machine, f"set -e\n{edited.heal}")
-    (finding,) = reports(rig, worker)[-1]["findings"]
+    (finding,) = others(reports(rig, worker)[-1])
     assert (finding["id"], finding["status"]) == (edited.finding, "new")
     (message,) = messages.received(rig, worker)
     assert message.startswith(f"{rig.site.name}: 1 not as declared")
@@ -198,3 +206,4 @@ def test_the_timer_starts_the_service(rig: Rig, worker: str) -> None:
 
     wait_for([Condition("the timer's run", unmet)], BOOT_S + RUN_S)
     assert until_clean(rig, SETTLED_S).ids == set()
+    assert others(reports(rig, worker)[-1]) == []

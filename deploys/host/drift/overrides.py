@@ -15,10 +15,7 @@ from homelab.site.model import Site
 PRELOAD = "/etc/ld.so.preload"
 # Expected files that belong to no package: popularity-contest writes its own when it is installed,
 # and docs/operate/drift.md describes how to install drift's timer.
-KNOWN = (
-    "/etc/cron.d/popularity-contest",
-    *(f"/etc/systemd/system/{drift_timer.NAME}.{kind}" for kind in ("service", "timer")),
-)
+KNOWN = ("/etc/cron.d/popularity-contest", *drift_timer.FILES)
 
 
 def findings(view: View, observed: Observed) -> Iterator[Finding]:

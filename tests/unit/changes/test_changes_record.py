@@ -185,6 +185,20 @@ def test_a_declared_file_is_left_to_its_own_rule(box):
     assert box.names(layers=layers) == ["/etc/new/other"]
 
 
+def test_drifts_timer_is_no_change_but_a_drop_in_for_it_is_one(box):
+    units = "/etc/systemd/system"
+    box.begin()
+    box.write(f"{units}/timers.target.wants/other.timer", "1")
+    box.end()
+    for name in ("service", "timer"):
+        box.write(f"{units}/homelab-drift.{name}", "1")
+    box.write(f"{units}/timers.target.wants/homelab-drift.timer", "1")
+    box.write("/etc/homelab-drift.env", "1")
+    assert box.names() == []
+    box.write(f"{units}/homelab-drift.service.d/own.conf", "1")
+    assert box.names() == [f"{units}/homelab-drift.service.d/own.conf"]
+
+
 def test_the_declared_address_may_be_added_by_hand_as_after_a_new_router(box):
     for last in (1, 2):
         box.state["network", f"address 10.0.0.{last}/24 on bond0"] = Item("there")
