@@ -22,6 +22,7 @@ from deploys.storage.programs.power import DISKS_S, RECORD
 from homelab.hints import hint
 from homelab.site import Machine, Site, SiteError, derived, load_site, wake_on_lan
 from homelab.site.early import print_faults
+from homelab.site.groups import answers_behind_proxy
 from homelab.site.rules.text import mac
 from homelab_tools import exits, options
 from homelab_tools.exits import Exit
@@ -64,7 +65,7 @@ def is_on(machine: Machine) -> bool:
     try:
         socket.create_connection((machine.address, machine.ssh_port), 3).close()
     except OSError as error:
-        return isinstance(error, ConnectionRefusedError)
+        return isinstance(error, ConnectionRefusedError) or answers_behind_proxy(machine)
     return True
 
 

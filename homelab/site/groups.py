@@ -122,6 +122,14 @@ def ssh_address(machine: Machine, answer_s: float = ANSWER_S) -> str:
     return first
 
 
+def answers_behind_proxy(machine: Machine) -> bool:
+    """Whether ~/.ssh/config has a jump host or a proxy for it, through which its sshd answers."""
+    config = _config(machine, machine.address)
+    return bool(config and config.has_proxy()) and _reaches_login(
+        machine, ANSWER_S * TRIES, *IGNORE_KEY
+    )
+
+
 def _config(machine: Machine, address: str) -> ssh_config.Config | None:
     """None if ssh is missing or refuses its configuration, which the login then reports."""
     if ssh_config.is_available():

@@ -116,7 +116,8 @@ def _members(
     if not any(disk.holds for disk in disks):
         return set()
     try:
-        return members.nodes(site, [api for _, box in boxes for api in box.running])
+        apis = [api for _, box in boxes for api in box.running]
+        return members.nodes(site, apis, [machine.name for machine in machines])
     except MetalError:
         erases = any((disk := choice.declared(m, box)) and disk.holds for m, box in boxes)
         if erases or any(disk.host_name for disk in disks):

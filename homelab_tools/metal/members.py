@@ -10,18 +10,19 @@ from facts.preflight.survey import CLAIM
 from homelab.hints import hint
 from homelab.site import Machine, Site, derived
 from homelab_tools import membership, ssh
-from homelab_tools.metal import MetalError
+from homelab_tools.metal import MetalError, find
 from operations.kubeadm import KUBECTL
 
 ASK = f"[ -e {CLAIM} ] || exit 0\necho cluster\n{KUBECTL} --request-timeout=20s get nodes -o name"
 SECONDS = 40
 
 
-def nodes(site: Site, reached: Collection[str] = ()) -> set[str]:
+def nodes(site: Site, reached: Collection[str] = (), stopped: Collection[str] = ()) -> set[str]:
     """Empty if no cluster runs. MetalError if one may run and does not tell, or if it
     differs from the inventory.
 
     ``reached``: the APIs that answer a box. A firewall may hide them from the controller.
+    ``stopped``: the machines that run the live system, which refuses their usual login.
     """
     planes = derived.control_planes(site)
     replies = ssh.on_all(lambda machine: ssh.run(ssh.login_of(machine), ASK, SECONDS), planes)
@@ -37,6 +38,13 @@ def nodes(site: Site, reached: Collection[str] = ()) -> set[str]:
         raise MetalError(
             f"the cluster does not tell its members, so no disk with data is erased. See why: "
             f"{hint('status')}. To give the cluster up: {hint('reset', cluster=site.name)}"
+        )
+    failures = {m: r.failure for m, r in zip(planes, replies, strict=True) if m.name not in stopped}
+    if refused := find.refusals(failures):
+        raise MetalError(
+            "a control plane may still run, so no disk with data is erased. Correct its login, "
+            "or switch it off",
+            *refused,
         )
     return set()
 

@@ -18,6 +18,8 @@ JUMP = """Host *door* ::1
   UserKnownHostsFile /dev/null
 Host 10.9.0.*
 """
+IS_ON = """import sys; from homelab.site import load_site; from homelab_tools.wake import is_on
+print(*map(is_on, load_site(sys.argv[1]).machines))"""
 CONFIGS = {
     "no proxy": KEY + "Host 10.9.0.*\n ProxyJump none\nHost *\n ProxyJump door.invalid\n",
     "include": "Include {home}/absent {home}/part\nHost other\n Include {home}/part\n",
@@ -59,11 +61,12 @@ def test_ssh_config(controller, machine, name):
     for file, text in ((".ssh/config", CONFIGS[name]), ("part", KEY)):
         (controller.home / file).write_text(text.format(key=controller.key, home=controller.home))
     if JUMP in CONFIGS[name]:  # the controller is root, and the jump host's session is not
-        rule = "tcp dport 22 meta skuid 0 reject"
+        rule = "tcp dport 22 meta skuid 0 reject with icmp type host-unreachable"
         machine.does(
             f"nft 'table ip t {{ chain c {{ type filter hook output priority 0; {rule}; }}; }}'"
         )
     assert_deploys(controller)
+    assert controller.python("-c", IS_ON, controller.inventory).out.split() == ["True"]
 
 
 def test_an_old_dsa_key_is_skipped(controller, machine):

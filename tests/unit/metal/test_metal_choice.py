@@ -18,7 +18,7 @@ from deploys.provisioning.programs.disks import Disk, identifier, matching
 from deploys.provisioning.programs.survey import Hardware, Link
 from homelab.site import Backup, Nic, groups
 from homelab_tools import membership, ssh
-from homelab_tools.metal import MetalError, find, install, interface, kexec
+from homelab_tools.metal import MetalError, find, install, interface, kexec, members
 from operations.running import Running
 from tests.unit.documents.document_sites import READER, lab
 
@@ -132,6 +132,7 @@ ERASE = {"box": replace(BOX, disks=(USED,)), "erase": ["w1"]}
 VIP, API = SITE.api.vip, f"{SITE.api.vip}:8443"
 # No host name can be read in a logical volume.
 BESIDE_LVM = replace(BOX, disks=(SSD, Disk("/dev/sdb", GB, holds=("LVM2_member (1.0 GB)",))))
+REFUSED = ssh.Reply("", "homelab@cp1: Permission denied (publickey).")
 KEEPERS = [
     SITE.replace(backup=Backup(repository="sftp:b@w1:/srv")),
     SITE.replace(backup=Backup(repository=f"sftp://b@{MACHINE.address}:2222//srv")),
@@ -157,6 +158,7 @@ KEEPERS = [
         (ERASE | {"listens": [VIP]}, "does not tell its members"),
         (ERASE | {"listens": [SITE.machines[1].address]}, "does not tell its members"),
         (ERASE | {"box": replace(ERASE["box"], running=(API,))}, "does not tell its members"),
+        (ERASE | {"planes": REFUSED}, "(?s)may still run.*cp1: a system runs at"),
         ({"box": BESIDE_LVM, "planes": ssh.Reply("cluster\nnode/w1\n")}, "its member w1"),
         *[(ERASE | {"site": site}, "backups are on this machine") for site in KEEPERS],
     ],
@@ -170,6 +172,11 @@ def test_no_disk_is_changed(run, case, message):
 def test_a_disk_is_erased_as_it_was_shown(run, planes, capsys):
     assert run(**ERASE, planes=planes)["w1"].holds == [*USED.holds]
     assert "holds ext4 (250.0 GB); a Linux called old" in capsys.readouterr().out
+
+
+def test_a_live_system_at_a_control_planes_address_is_no_cluster(monkeypatch, listening):
+    monkeypatch.setattr(ssh, "run", lambda *_: REFUSED)
+    assert members.nodes(SITE, stopped=[machine.name for machine in SITE.machines]) == set()
 
 
 @pytest.mark.parametrize("box", [BOX, BESIDE_LVM])
