@@ -21,7 +21,11 @@ R = TypeVar("R")
 NO_ANSWER = "no answer"
 NO_LOGIN = 255  # ssh(1), EXIT STATUS
 AT_ONCE = 100  # each ssh takes three of the usual 1024 file descriptors
-UNATTENDED = ("-T", "-o", "BatchMode=yes", "-o", "ServerAliveInterval=10")
+# With ControlPersist, ssh discards the errors of a jump host: ssh_proxy_connect in sshconnect.c.
+_NO_MASTER = ("-o", "ControlMaster=no", "-o", "ControlPersist=no")
+UNATTENDED = ("-T", "-o", "BatchMode=yes", "-o", "ServerAliveInterval=10", *_NO_MASTER)
+# Any other failure of ssh, such as a refused key, is the answer of a machine that runs.
+UNREACHED = re.compile("no answer|no route|timed out|unreachable|is down", re.IGNORECASE)
 # The deploy's key exchange. Debian 12's default, sntrup761, takes most of the CPU time of a login.
 KEY_EXCHANGE = ("-o", "KexAlgorithms=^curve25519-sha256")
 # After these lines of a jump host's ssh, the last one only says that the connection was closed.

@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from deploys.fencing.by_hand import reach_script
 from homelab.site import Machine, Site
 from homelab_tools import ssh
+from homelab_tools.ssh import UNREACHED
 from homelab_tools.wording import few
 
 PROBE_S = 3
 ANSWER_S = 20  # longer than ssh's ConnectTimeout
-# Any other failure of ssh, such as a refused key, is the answer of a machine that runs.
-UNREACHED = re.compile("no answer|no route|timed out|unreachable|is down", re.IGNORECASE)
 
 
 @dataclass(frozen=True)

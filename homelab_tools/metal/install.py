@@ -116,8 +116,7 @@ def _members(
     if not any(disk.holds for disk in disks):
         return set()
     try:
-        apis = [api for _, box in boxes for api in box.running]
-        return members.nodes(site, apis, [machine.name for machine in machines])
+        return members.nodes(site, [api for _, box in boxes for api in box.running])
     except MetalError:
         erases = any((disk := choice.declared(m, box)) and disk.holds for m, box in boxes)
         if erases or any(disk.host_name for disk in disks):
@@ -188,7 +187,9 @@ def _wait_for_boots(machines: Sequence[Machine], minutes: float) -> None:
     end, late = time.monotonic() + minutes * 60, dict.fromkeys(machines, ssh.NO_ANSWER)
     while late and time.monotonic() < end:
         time.sleep(PACE_S)
-        late = find.without_login([*late])
+        # Debian 13 drops the connections after a few refusals: PerSourcePenalties, sshd_config(5).
+        refused = {machine: why for machine, why in late.items() if find.refusals({machine: why})}
+        late = {m: refused.get(m, why) for m, why in find.without_login([*late]).items()}
     if late:
         raise MetalError(
             f"{few(machine.name for machine in late)}: installed, but no login after {minutes:g} "

@@ -6,6 +6,7 @@ import base64
 import io
 import os
 import re
+import shlex
 import shutil
 import subprocess
 from collections.abc import Iterable
@@ -152,7 +153,8 @@ def _output(*words: str) -> str:
 
 def login(address: str, key: str | None) -> Login:
     """A live system makes a new host key at each boot, and gets no secret."""
-    fix = "If the box has booted with another key, boot it again"
+    option = f" with --ssh-key {shlex.quote(key)}" if key else ""
+    fix = f"If the box has booted with another key, boot it again; write a USB stick anew{option}"
     return Login(address, "root", 22, key, "ignore", fix=fix)
 
 

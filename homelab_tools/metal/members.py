@@ -10,19 +10,18 @@ from facts.preflight.survey import CLAIM
 from homelab.hints import hint
 from homelab.site import Machine, Site, derived
 from homelab_tools import membership, ssh
-from homelab_tools.metal import MetalError, find
+from homelab_tools.metal import MetalError, live
 from operations.kubeadm import KUBECTL
 
 ASK = f"[ -e {CLAIM} ] || exit 0\necho cluster\n{KUBECTL} --request-timeout=20s get nodes -o name"
 SECONDS = 40
 
 
-def nodes(site: Site, reached: Collection[str] = (), stopped: Collection[str] = ()) -> set[str]:
+def nodes(site: Site, reached: Collection[str] = ()) -> set[str]:
     """Empty if no cluster runs. MetalError if one may run and does not tell, or if it
     differs from the inventory.
 
     ``reached``: the APIs that answer a box. A firewall may hide them from the controller.
-    ``stopped``: the machines that run the live system, which refuses their usual login.
     """
     planes = derived.control_planes(site)
     replies = ssh.on_all(lambda machine: ssh.run(ssh.login_of(machine), ASK, SECONDS), planes)
@@ -39,14 +38,24 @@ def nodes(site: Site, reached: Collection[str] = (), stopped: Collection[str] = 
             f"the cluster does not tell its members, so no disk with data is erased. See why: "
             f"{hint('status')}. To give the cluster up: {hint('reset', cluster=site.name)}"
         )
-    failures = {m: r.failure for m, r in zip(planes, replies, strict=True) if m.name not in stopped}
-    if refused := find.refusals(failures):
+    doubts = [
+        f"  {machine.name}: {reply.failure}"
+        for machine, reply in zip(planes, replies, strict=True)
+        if reply.failure and not ssh.UNREACHED.search(reply.failure) and not _is_live(machine)
+    ]
+    if doubts:
         raise MetalError(
             "a control plane may still run, so no disk with data is erased. Correct its login, "
             "or switch it off",
-            *refused,
+            *doubts,
         )
     return set()
+
+
+def _is_live(machine: Machine) -> bool:
+    """Whether the live system runs at its address, as after `metal kexec`."""
+    login = live.login(machine.address, live.key_file(machine.ssh_key, machine.address))
+    return not ssh.run(login, "grep -qw boot=live /proc/cmdline", SECONDS).failure
 
 
 def refusal(machine: Machine, names: Collection[str], members: Collection[str]) -> str:

@@ -158,7 +158,8 @@ KEEPERS = [
         (ERASE | {"listens": [VIP]}, "does not tell its members"),
         (ERASE | {"listens": [SITE.machines[1].address]}, "does not tell its members"),
         (ERASE | {"box": replace(ERASE["box"], running=(API,))}, "does not tell its members"),
-        (ERASE | {"planes": REFUSED}, "(?s)may still run.*cp1: a system runs at"),
+        (ERASE | {"planes": REFUSED}, "(?s)may still run.*cp1: .*Permission denied"),
+        (ERASE | {"planes": ssh.Reply("", "sudo: a password is required")}, "may still run"),
         ({"box": BESIDE_LVM, "planes": ssh.Reply("cluster\nnode/w1\n")}, "its member w1"),
         *[(ERASE | {"site": site}, "backups are on this machine") for site in KEEPERS],
     ],
@@ -175,8 +176,18 @@ def test_a_disk_is_erased_as_it_was_shown(run, planes, capsys):
 
 
 def test_a_live_system_at_a_control_planes_address_is_no_cluster(monkeypatch, listening):
-    monkeypatch.setattr(ssh, "run", lambda *_: REFUSED)
-    assert members.nodes(SITE, stopped=[machine.name for machine in SITE.machines]) == set()
+    monkeypatch.setattr(
+        ssh, "run", lambda login, *_: ssh.Reply("") if login.user == "root" else REFUSED
+    )
+    assert members.nodes(SITE) == set()
+
+
+def test_a_refusal_at_the_first_boot_is_named_although_sshd_then_drops_logins(monkeypatch):
+    whys = iter([REFUSED.failure])
+    monkeypatch.setattr(install, "PACE_S", 0.01)
+    monkeypatch.setattr(find, "without_login", lambda _: {MACHINE: next(whys, "Connection reset")})
+    with pytest.raises(MetalError, match="Permission denied"):
+        install._wait_for_boots([MACHINE], 0.005)
 
 
 @pytest.mark.parametrize("box", [BOX, BESIDE_LVM])
