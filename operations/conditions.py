@@ -297,8 +297,22 @@ def static_pods(site: Site) -> list[Condition]:
     ]
 
 
-def serving_certificates(site: Site) -> Condition:
-    """Every kubelet serves with a certificate of the cluster, so the API server can use it."""
+DELETE_REFUSED = (
+    f"{KUBECTL} get csr --field-selector=spec.signerName=kubernetes.io/kubelet-serving -o "
+    """go-template='{{range .items}}{{if not .status.conditions}}{{println .metadata.name}}"""
+    f"{{{{end}}}}{{{{end}}}}' | xargs -r -d '\\n' {KUBECTL} delete csr --"
+)
+
+
+def serving_certificates(site: Site, restored: bool = False) -> Condition:
+    """Every kubelet serves with a certificate of the cluster, so the API server can use it.
+
+    A ``restored`` Node may have an old address. Its kubelet asks for that, and waits 15 minutes
+    unless the request is deleted: certificateWaitTimeout in client-go's util/certificate.
+    """
+    approve = "timeout 30 systemctl start homelab-serving-csrs.service"
+    if restored:
+        approve = f"{{ {approve} && {DELETE_REFUSED}; }}"
     names = ",".join(machine.name for machine in derived.nodes(site))
     probe = shell.script("operations/kubelets_serve.sh", api=derived.api_url(site), names=names)
     return Condition(
@@ -306,5 +320,5 @@ def serving_certificates(site: Site) -> Condition:
         probe,
         f"{KUBECTL} get csr; sudo journalctl -u homelab-serving-csrs -n 20",
         # the service may need longer if the API server does not answer, and then goes on by itself
-        nudge=f"( {probe}\n) || timeout 30 systemctl start homelab-serving-csrs.service",
+        nudge=f"( {probe}\n) || {approve}",
     )

@@ -105,7 +105,7 @@ def verify_cluster(run: Run) -> None:
             conditions.nodes_ready(run.site),
             *conditions.etcd_healthy(planes),
             conditions.balanced_api(run.site),
-            conditions.serving_certificates(run.site),
+            conditions.serving_certificates(run.site, restored=bool(run.snapshot)),
             conditions.system_pods(),
         ],
         seconds=seconds,

@@ -131,6 +131,7 @@ def test_a_restore_begins_with_the_backup(tmp_path: Path) -> None:
     assert [name for name in steps if name in wanted] == wanted
     (gate,) = (command for command in ran.executed["cp1"] if "gate=health" in command.lower())
     assert "seconds=900" in gate.lower()  # blank machines pull all images meanwhile
+    assert "delete csr" in gate  # a kubelet may have asked for an address of the backup
     kept = tmp_path / ".homelab/lab/restic.env"
     first, second = kept.read_text().splitlines()
     assert first == f"RESTIC_PASSWORD={PASSWORD}"
