@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from homelab.site import Site, derived
-from homelab_tools.fence.witnesses import UNREACHED
+from homelab_tools.ssh import UNREACHED
 from homelab_tools.status.read import Seen
 
 

@@ -8,7 +8,7 @@ from deploys.fencing.programs.taint import KEY
 from facts.kubernetes.nodes import Node, NodeList
 from homelab.hints import hint
 from homelab.site import Site, derived, power_switches
-from homelab_tools.fence.witnesses import UNREACHED
+from homelab_tools.ssh import UNREACHED
 from homelab_tools.status.read import Seen
 from homelab_tools.wording import few
 
