@@ -80,6 +80,7 @@ PHASES = (
     backup.read_and_wipe,
     backup.block_missing_volumes,
     kubeadm.start_first_control_plane,
+    backup.forget_nodes,
     kubeadm.join_second_control_plane,
     kubeadm.join_first_workers,
     kubeadm.separate_dns,

@@ -9,7 +9,7 @@ import pyinfra
 from pyinfra import logger
 from pyinfra.api.exceptions import DeployError
 
-from deploys.host import phases as host
+from deploys.patching import phases as patching
 from deploys.run import this_machine, this_run
 from deploys.storage import phases as storage
 from homelab.site import wake_on_lan
@@ -17,8 +17,8 @@ from operations.phase import perform
 
 PHASES = (
     storage.rest,
-    host.switch_off_workers,
-    host.switch_off_others,
+    patching.switch_off_workers,
+    patching.switch_off_others,
 )
 
 

@@ -8,16 +8,16 @@ Machines without updates are not touched. A killed run is continued by the same 
 
 import pyinfra
 
-from deploys.host import phases as host
 from deploys.notify import phases as notify
+from deploys.patching import phases as patching
 from deploys.run import this_machine, this_run
 from operations.phase import perform
 from operations.window import read_window
 
 PHASES = (
     notify.report_failure,
-    host.check_before_updates,
-    host.update_one_by_one,
+    patching.check_before_updates,
+    patching.update_one_by_one,
 )
 
 

@@ -1,5 +1,6 @@
 """Released functions that know all subjects. ``homelab/old_names.py`` has their old modules."""
 
+from deploys import reset_phases
 from deploys.backup.volumes import plan
 from deploys.kubeadm.steps import leave
 from deploys.notify.subject import units
@@ -25,7 +26,7 @@ def services(run: Run, machine: Machine) -> list[Layer]:
 
 
 def plan_of_reset() -> leave.Plan:
-    return leave.plan_once(this_run(strict=False))
+    return reset_phases.plan_once(this_run(strict=False))
 
 
 def plan_of_volumes() -> plan.Plan:

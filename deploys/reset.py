@@ -12,8 +12,7 @@ that out. A machine that Ceph can't spare is refused without --data ignore_ceph=
 
 import pyinfra
 
-from deploys.kubeadm import reset_phases as reset
-from deploys.kubeadm.steps import leave
+from deploys import reset_phases as reset
 from deploys.run import this_machine, this_run
 from deploys.storage import phases as storage
 from deploys.unattended import phases as unattended
@@ -32,7 +31,7 @@ PHASES = (
 
 
 def main() -> None:
-    perform(PHASES, leave.plan_once(this_run(strict=False)), this_machine())
+    perform(PHASES, reset.plan_once(this_run(strict=False)), this_machine())
 
 
 if pyinfra.is_cli:

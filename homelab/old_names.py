@@ -12,7 +12,7 @@ _SAME_NAME = {
     ("deploys", "operations"): "conditions contact failure progress turn window",
     ("deploys.kubernetes", "deploys.cilium.steps"): "migration pod_network",
     ("deploys.kubernetes", "deploys.kubeadm.steps"): "first_control_plane join leave rolling",
-    ("deploys.machine", "deploys.host.steps"): "base updates",
+    ("deploys.machine", "deploys.host.steps"): "base",
     ("facts", "facts.access"): "accounts authorized_keys rbac sshd sudoers",
     ("facts", "facts.balancer"): "haproxy vrrp",
     ("facts", "facts.host"): "apt apt_sources hardware hardware_arrays hardware_disks kernel "
@@ -65,6 +65,9 @@ MOVED = {
     "deploys.drift.sealed": "homelab_tools.drift.encryption",
     "deploys.drift.way": "homelab_tools.drift.transport",
     "deploys.health.phases": "deploys.health_phases",
+    "deploys.host.steps.updates": "deploys.patching.steps",
+    "deploys.machine.updates": "deploys.patching.steps",
+    "deploys.kubeadm.reset_phases": "deploys.reset_phases",
     "deploys.kubeadm.documents.fixed_settings": "homelab.documents.fixed_settings",
     "deploys.host.sound": "deploys.host.steps.base",
     "deploys.kubernetes.cluster_backup": "deploys.backup.released",
@@ -178,8 +181,16 @@ SPLIT = {
 _KEYS = dict.fromkeys(("new_encryption_key", "read_encryption_key"), "operations.kubeadm")
 # Names that have left a module which still exists: their MODULE, or MODULE:NAME.
 LEFT = {
+    "deploys.backup.operations": {"renew_secrets": "deploys.kubeadm.from_backup"},
+    "deploys.backup.restore": dict.fromkeys(
+        ("distrust_script", "place_script", "renew_secrets_script"), "deploys.kubeadm.from_backup"
+    ),
     "deploys.backup.volumes.plan": {"this_plan": "deploys.released:plan_of_volumes"},
     "deploys.host.documents": {"SHUTDOWN_CRITICAL_S": "deploys.kubeadm.documents.components"},
+    "deploys.host.phases": dict.fromkeys(
+        ("check_before_updates", "update_one_by_one", "switch_off_workers", "switch_off_others"),
+        "deploys.patching.phases",
+    ),
     "deploys.kubeadm.layers": _KEYS,
     "deploys.kubeadm.steps.first_control_plane": {"install_timers": "deploys.certificates.steps"},
     "deploys.kubeadm.steps.leave": {"this_plan": "deploys.released:plan_of_reset"},

@@ -13,6 +13,7 @@ CILIUM_CONFLIST = f"{CNI_CONF}/05-cilium.conflist"  # the name that Cilium uses
 CALICO_STATE = "/var/lib/calico"
 CALICO_CONFLIST = f"{CNI_CONF}/10-calico.conflist"
 BRIDGE_CONFLIST = f"{CNI_CONF}/10-homelab.conflist"
+COMMANDS = "/usr/local/lib/homelab"  # the toolkit's programs on a machine
 RESTIC = "/usr/local/lib/homelab/restic"  # restic with the site's repository, password and SSH key
 KERNEL_MODULES = ("overlay", "br_netfilter", "nf_conntrack")
 HAPROXY_SOCKET = "/run/haproxy/admin.sock"

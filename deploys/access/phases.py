@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from deploys.access import steps
 from deploys.health import steps as health
-from homelab.site.model import Machine
 from operations import targets
-from operations.phase import phase
-from operations.run import Run
+from operations.phase import Part, phase_of
 
-
-@phase("Kubeconfig", on=targets.anchor)
-def save_kubeconfigs(run: Run, machine: Machine) -> None:
-    health.save_kubeconfig(run)
-    steps.save_kubeconfig(run)
+save_kubeconfigs = phase_of(
+    "Kubeconfig",
+    Part(health.save_kubeconfig, on=targets.anchor),
+    Part(steps.save_kubeconfig, on=targets.anchor),
+)

@@ -40,12 +40,6 @@ def wipe_cluster() -> Generator[StringCommand, None, None]:
 
 
 @operation()
-def renew_secrets(script: str) -> Generator[StringCommand, None, None]:
-    """Run the script that writes all Secrets again."""
-    yield StringCommand(step_script(AGAIN, script))
-
-
-@operation()
 def forget_nodes(keep: Sequence[str], token: str) -> Generator[StringCommand, None, None]:
     """Delete all nodes except ``keep``, and all bootstrap tokens except that with the id ``token``.
 

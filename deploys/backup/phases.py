@@ -4,47 +4,31 @@ from __future__ import annotations
 
 from deploys.backup import choice, restore, steps
 from deploys.backup.volumes import leftovers, missing
-from homelab.site.model import Machine
-from operations import stage, targets
-from operations.phase import phase
+from operations import targets
+from operations.phase import Part, phase_of
 from operations.run import Run
 
 
-@phase("Checks")
-def check(run: Run, machine: Machine) -> None:
-    choice.refuse_empty_cluster(run)
-    missing.check(run, machine)
+def _restores(run: Run) -> bool:
+    return bool(run.snapshot)
 
 
-@phase("Machines", on=targets.anchor, when=lambda run: run.snapshot)
-def begin_restore(run: Run, machine: Machine) -> None:
-    restore.begin(run)
-
-
-@phase("Timers", on=targets.nodes)
-def install(run: Run, machine: Machine) -> None:
-    steps.install(run, machine)
-
-
-@phase("Restore", when=lambda run: run.snapshot, after="read the backup")
-def read_and_wipe(run: Run, machine: Machine) -> None:
-    if machine == run.anchor:
-        restore.read_backup(run)
-    stage.note_stage(name="Stage: wipe the present cluster")
-    restore.wipe_cluster(run, machine)
-
-
-@phase("Volumes")
-def block_missing_volumes(run: Run, machine: Machine) -> None:
-    missing.block(run, machine)
-
-
-@phase("Backups")
-def finish(run: Run, machine: Machine) -> None:
-    missing.finish(run, machine)  # a backup that fails must not hide what it says
-    leftovers.mark(run, machine)
-    if run.site.backup:
-        stage.note_stage(name="Stage: first backups")
-        steps.first_backups(run, machine)
-    if run.snapshot and machine == run.anchor:
-        restore.finish()
+check = phase_of("Checks", Part(choice.refuse_empty_cluster), Part(missing.check))
+begin_restore = phase_of("Machines", Part(restore.begin, on=targets.anchor, when=_restores))
+install = phase_of("Timers", Part(steps.install, on=targets.nodes))
+read_and_wipe = phase_of(
+    "Restore",
+    Part(restore.read_backup, on=targets.anchor, when=_restores, after="read the backup"),
+    Part(restore.wipe_cluster, on=targets.nodes, when=_restores, after="wipe the present cluster"),
+)
+block_missing_volumes = phase_of("Volumes", Part(missing.block))
+forget_nodes = phase_of(
+    "First control plane", Part(restore.forget_nodes, on=targets.anchor, when=_restores)
+)
+finish = phase_of(
+    "Backups",
+    Part(missing.finish),  # a backup that fails must not hide what it says
+    Part(leftovers.mark),
+    Part(steps.first_backups, when=lambda run: run.site.backup, after="first backups"),
+    Part(restore.finish, on=targets.anchor, when=_restores),
+)

@@ -16,15 +16,16 @@ from deploys.backup.look import ask
 from deploys.backup.programs import Failure, archive, catalogue
 from deploys.backup.programs import restore as program
 from deploys.backup.programs.settings import Settings
+from deploys.kubeadm.from_backup import RESTORE
 from homelab.site import derived
 from homelab.site.model import Machine, Site
 from operations.effects import Downtime, interrupts
-from operations.kubeadm import OWN_KUBECTL, read_encryption_key
+from operations.kubeadm import read_encryption_key
 from operations.run import Run, token_id
 from operations.step import step_script
 
 FOLDER = str(Settings.state / program.FOLDER)
-BACKUP, RESTORE = documents.command("backup"), documents.command("restore")
+BACKUP = documents.command("backup")
 
 
 def begin(run: Run) -> None:
@@ -80,20 +81,6 @@ def keep_way_back(run: Run) -> None:
 
 def read_script(site: Site, snapshot: str, required: dict[str, str] | None = None) -> str:
     return shlex.join([RESTORE, "read", snapshot, json.dumps(required or choice.declared(site))])
-
-
-def place_script(machine: str, address: str, authorities: str = "") -> str:
-    return shlex.join([RESTORE, "place", machine, address, authorities])
-
-
-def distrust_script() -> str:
-    """Kubernetes' own rotation needs no downtime, but trusts the stolen keys until its last step:
-    https://kubernetes.io/docs/tasks/tls/manual-rotation-of-ca-certificates/"""
-    return f"{RESTORE} distrust"
-
-
-def renew_secrets_script() -> str:
-    return f"{RESTORE} renew-secrets {OWN_KUBECTL}"
 
 
 def _command(run: Run) -> str:

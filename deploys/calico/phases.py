@@ -14,10 +14,10 @@ from homelab.artefacts import calico
 from homelab.artefacts.fetch import LIMIT
 from homelab.site import derived
 from homelab.site.model import Machine
-from operations import controller, gate, objects, quiet, stage, targets
+from operations import controller, gate, objects, quiet, targets
 from operations.condition import Condition
 from operations.kubeadm import KUBECTL
-from operations.phase import phase
+from operations.phase import Part, phase, phase_of
 from operations.run import Run, once, refuse
 
 GUIDE = "docs/network/cni.md#change-to-cilium"
@@ -35,11 +35,6 @@ def with_remains(run: Run) -> list[Machine]:
     return [one for one in run.members if run.surveys[one.name].calico]
 
 
-@phase("Checks", when=with_remains)
-def check(run: Run, machine: Machine) -> None:
-    _refuse_own_policies(run)
-
-
 @once
 def _refuse_own_policies(run: Run) -> None:
     script = shell.script("deploys/calico/programs/own_policies.sh", kubectl=KUBECTL)
@@ -52,6 +47,9 @@ def _refuse_own_policies(run: Run) -> None:
     logger.warning(
         f"preflight: until this run ends, no NetworkPolicy protects Cilium's pods: {GUIDE}"
     )
+
+
+check = phase_of("Checks", Part(_refuse_own_policies, when=with_remains))
 
 
 def _lost(*place: str) -> str:
@@ -86,11 +84,17 @@ def install(run: Run, machine: Machine) -> None:
     )
 
 
-@phase("Change to Cilium", when=with_remains, after="Calico leaves the cluster")
-def remove(run: Run, machine: Machine) -> None:
-    """Until the last node has changed, every node needs Calico's routes."""
-    if machine == run.anchor:
-        operations.delete_objects(name="Calico: its objects are deleted")
-    stage.note_stage(name="Stage: Calico leaves the nodes")
-    if machine in with_remains(run):
-        operations.clean_node(name="Calico: its rules, routes and files are deleted")
+def _delete_objects() -> None:
+    operations.delete_objects(name="Calico: its objects are deleted")
+
+
+def _clean_node() -> None:
+    operations.clean_node(name="Calico: its rules, routes and files are deleted")
+
+
+# Until the last node has changed, every node needs Calico's routes.
+remove = phase_of(
+    "Change to Cilium",
+    Part(_delete_objects, targets.anchor, when=with_remains, after="Calico leaves the cluster"),
+    Part(_clean_node, targets.nodes, with_remains, with_remains, after="Calico leaves the nodes"),
+)

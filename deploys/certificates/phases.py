@@ -3,17 +3,8 @@
 from __future__ import annotations
 
 from deploys.certificates import steps
-from homelab.site.model import Machine
 from operations import targets
-from operations.phase import phase
-from operations.run import Run
+from operations.phase import Part, phase_of
 
-
-@phase("Timers", on=targets.control_planes)
-def install_timers(run: Run, machine: Machine) -> None:
-    steps.install_timers(run, machine)
-
-
-@phase("Expired certificates", on=targets.members)
-def renew_expired(run: Run, machine: Machine) -> None:
-    steps.renew_expired(run, machine)
+install_timers = phase_of("Timers", Part(steps.install_timers, on=targets.control_planes))
+renew_expired = phase_of("Expired certificates", Part(steps.renew_expired, on=targets.members))

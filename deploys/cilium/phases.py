@@ -7,7 +7,7 @@ from pyinfra import host
 from deploys.cilium.steps import migration, pod_network
 from homelab.site.model import Machine
 from operations import stage, targets
-from operations.phase import phase
+from operations.phase import Part, phase, phase_of
 from operations.run import Run
 
 
@@ -39,8 +39,8 @@ def replace_kube_proxy(run: Run, machine: Machine) -> None:
             migration.test_traffic(run, f"after {target.name} lost kube-proxy")
 
 
-@phase("Pod network", on=targets.anchor, after="pod network")
-def install(run: Run, machine: Machine) -> None:
-    pod_network.install_cilium(run)
-    if migration.with_rules(run):
-        migration.remove_kube_proxy()
+install = phase_of(
+    "Pod network",
+    Part(pod_network.install_cilium, on=targets.anchor, after="pod network"),
+    Part(migration.remove_kube_proxy, on=targets.anchor, when=migration.with_rules),
+)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from urllib.parse import urlsplit
 
-from deploys.kubeadm.documents.components import SHUTDOWN_GRACE_S
 from homelab import paths
 from homelab.documents.document import Document, Layer
 from homelab.documents.text import header
@@ -13,6 +12,7 @@ from homelab.site import derived, host_owners, host_settings
 from homelab.site.model import Machine, Site
 
 SYSCTL_CONF = "/etc/sysctl.d/90-homelab.conf"
+SHUTDOWN_GRACE_S = 60  # kubelet's graceful shutdown, which logind must allow
 MODULES = paths.KERNEL_MODULES
 
 # Programs that come as artefacts, never by apt; and programs that apt must neither upgrade nor

@@ -12,14 +12,9 @@ from homelab.site.model import Machine
 from operations import gate
 from operations.condition import Condition
 from operations.layer import apply as apply_layer
-from operations.phase import phase
+from operations.phase import Part, phase, phase_of
 from operations.quiet import read_quietly
 from operations.run import Run, ask_all, once, refuse
-
-
-@phase("Checks")
-def check(run: Run, machine: Machine) -> None:
-    _check_all(run)
 
 
 @once
@@ -45,6 +40,9 @@ def _check_all(run: Run) -> None:
 
     found = ask_all(changed, problems)
     refuse([f"{name}: {problem}" for name in sorted(found) for problem in found[name]])
+
+
+check = phase_of("Checks", Part(_check_all))
 
 
 @phase("Machines")

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
-from deploys.backup import restore
+from collections.abc import Callable
+
 from deploys.certificates import operations as certificates
 from deploys.health import steps as health
-from deploys.kubeadm.steps import first_control_plane, join, rolling
+from deploys.kubeadm.steps import first_control_plane as first
+from deploys.kubeadm.steps import join, rolling
 from homelab.site.model import Machine
-from operations import stage, targets
-from operations.phase import phase, take_turns
+from operations import targets
+from operations.phase import Part, Phase, phase, phase_of
 from operations.run import Run
 from operations.turn import check_others
+
+PLANES, FIRST = targets.control_planes, "the first control plane"
 
 
 def _before_workers(run: Run) -> list[Machine]:
@@ -19,82 +23,78 @@ def _before_workers(run: Run) -> list[Machine]:
     return join.joining_planes(run)[:1] if run.founding and not run.snapshot else []
 
 
+def _after_workers(run: Run) -> list[Machine]:
+    return [plane for plane in join.joining_planes(run) if plane not in _before_workers(run)]
+
+
+def _founder(run: Run) -> list[Machine]:
+    return [run.anchor] if run.founding else []
+
+
+def _check_others(run: Run, machine: Machine) -> None:
+    check_others(run, machine, rolling.to_roll(run))
+
+
+def _start_kubelet(run: Run, machine: Machine) -> None:
+    first.start_nodes(run, machine, finalize=False)
+
+
+def _approve_serving() -> None:
+    certificates.approve_serving(name="Control planes: kubelets get serving certificates")
+
+
+def _inviter(run: Run) -> list[Machine]:
+    return [run.anchor] if join.new_workers(run) and not run.founding else []
+
+
+def _workers(when: Callable[[Run], object]) -> Phase[Run]:
+    return phase_of(
+        "Workers",
+        Part(join.forget_workers, PLANES, _inviter, when, after="workers"),
+        Part(join.offer_token, PLANES, _inviter, when),
+        Part(join.join_worker, targets.workers, join.new_workers, when, after="workers join"),
+    )
+
+
 @phase("Checks")
 def check(run: Run, machine: Machine) -> None:
-    first_control_plane.refuse_second_cluster(run)
+    first.refuse_second_cluster(run)
     run.joining = join.joining_planes(run)
 
 
-@phase("Changed settings")
-def change_one_by_one(run: Run, machine: Machine) -> None:
-    turns = rolling.to_roll(run)
-    check_others(run, machine, turns)
-    take_turns(rolling.STAGE, turns, rolling.roll_machine, run, machine)
-
-
-@phase("First control plane", after="the first control plane")
-def start_first_control_plane(run: Run, machine: Machine) -> None:
-    if machine in first_control_plane.new_control_planes(run):
-        first_control_plane.write_configuration(run, machine)
-    if run.founding and machine == run.anchor:
-        first_control_plane.create_authorities(run)
-        first_control_plane.start_nodes(run, machine)
-    stage.note_stage(name="Stage: certificate authorities")
-    if machine in join.joining_planes(run):
-        first_control_plane.share_authorities(run)
+change_one_by_one = phase_of(
+    "Changed settings",
+    Part(_check_others),
+    Part(rolling.roll_machine, only=rolling.to_roll, turns=rolling.STAGE),
+)
+start_first_control_plane = phase_of(
+    "First control plane",
+    Part(first.write_configuration, PLANES, first.new_control_planes, after=FIRST),
+    Part(first.create_authorities, PLANES, _founder),
+    Part(first.start_nodes, PLANES, _founder),
+    Part(first.share_authorities, PLANES, join.joining_planes, after="certificate authorities"),
     # The first API server has had the time of these steps to start.
-    stage.note_stage(name="Stage: the first control plane answers")
-    if run.founding and machine == run.anchor:
-        first_control_plane.wait_for_api(run, machine)
+    Part(first.wait_for_api, PLANES, _founder, after=f"{FIRST} answers"),
     # A kubelet that finds no API pauses for up to 7 s, and CoreDNS may then find only one node.
-    stage.note_stage(name="Stage: the first control plane gets nodes")
-    if machine in join.joining_planes(run):
-        first_control_plane.start_nodes(run, machine, finalize=False)
-    stage.note_stage(name="Stage: the first control plane records the cluster")
-    if run.founding and machine == run.anchor:
-        first_control_plane.write_records(run, machine)
-    if run.snapshot and machine == run.anchor:
-        restore.forget_nodes(run)
-
-
-@phase("Second control plane")
-def join_second_control_plane(run: Run, machine: Machine) -> None:
-    take_turns("control plane", _before_workers(run), join.join_control_plane, run, machine)
-
-
-@phase("Workers", when=_before_workers)
-def join_first_workers(run: Run, machine: Machine) -> None:
-    _join_workers(run, machine)
+    Part(_start_kubelet, PLANES, join.joining_planes, after=f"{FIRST} gets nodes"),
+    Part(first.write_records, PLANES, _founder, after=f"{FIRST} records the cluster"),
+)
+join_second_control_plane = phase_of(
+    "Second control plane",
+    Part(join.join_control_plane, PLANES, _before_workers, turns="control plane"),
+)
+join_first_workers = _workers(_before_workers)
+join_control_planes = phase_of(
+    "Control planes",
+    Part(join.join_control_plane, PLANES, _after_workers, turns="control plane"),
+    Part(lambda: None, after="control planes are healthy"),
+    Part(_approve_serving, targets.anchor, when=_before_workers),  # while the last one starts
+    Part(join.finish_control_plane, PLANES, join.joining_planes),
+)
+join_workers = _workers(lambda run: not _before_workers(run))
 
 
 @phase("CoreDNS", on=targets.anchor, when=_before_workers, after="workers have joined")
 def separate_dns(run: Run, machine: Machine) -> None:
     if join.new_workers(run):
         health.separate_dns(run)
-
-
-@phase("Control planes")
-def join_control_planes(run: Run, machine: Machine) -> None:
-    planes = join.joining_planes(run)
-    rest = [plane for plane in planes if plane not in _before_workers(run)]
-    take_turns("control plane", rest, join.join_control_plane, run, machine)
-    stage.note_stage(name="Stage: control planes are healthy")
-    if machine == run.anchor and _before_workers(run):  # while the last API server starts
-        certificates.approve_serving(name="Control planes: kubelets get serving certificates")
-    if machine in planes:
-        join.finish_control_plane(run, machine)
-
-
-@phase("Workers", when=lambda run: not _before_workers(run))
-def join_workers(run: Run, machine: Machine) -> None:
-    _join_workers(run, machine)
-
-
-def _join_workers(run: Run, machine: Machine) -> None:
-    stage.note_stage(name="Stage: workers")
-    if join.new_workers(run) and machine == run.anchor and not run.founding:
-        join.forget_workers(run)
-        join.offer_token(run, machine)
-    stage.note_stage(name="Stage: workers join")
-    if machine in join.new_workers(run):
-        join.join_worker(run, machine)

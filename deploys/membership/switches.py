@@ -15,8 +15,7 @@ from deploys.fencing.subject import of_machine
 from deploys.membership.request import read_request
 from deploys.preflight.view import Problem
 from homelab.hints import reword
-from homelab.site.model import Machine
-from operations.phase import phase
+from operations.phase import Part, phase_of
 from operations.quiet import read_quietly
 from operations.run import Run, ask_all, once, refuse
 
@@ -32,11 +31,6 @@ def switched(settings: str) -> set[str]:
         return set(json.loads(settings)["switches"])
     except (ValueError, LookupError, TypeError):
         return set()
-
-
-@phase("Checks")
-def check(run: Run, machine: Machine) -> None:
-    _check_all(run)
 
 
 @once
@@ -56,3 +50,6 @@ def _check_all(run: Run) -> None:
     fix = f"Declare it again; is the inventory an old version? To do without it, add: {flag}"
     lost = [one.name for one in run.site.machines if one.name in fenced and not one.power]
     refuse([str(Problem(name, "lost protection", what, fix)) for name in lost])
+
+
+check = phase_of("Checks", Part(_check_all))

@@ -2,27 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Sequence
+
 from deploys.networking import steps
 from homelab.site.model import Machine
-from operations.phase import phase, take_turns
+from operations.phase import Part, Phase, phase_of
 from operations.run import Run
 
 
-@phase("Machines")
-def prepare(run: Run, machine: Machine) -> None:
-    steps.prepare_trial(run, machine)
+def _one_by_one(machines: Callable[[Run], Sequence[Machine]]) -> Phase[Run]:
+    return phase_of("Network", Part(steps.change_network, only=machines, turns="network of"))
 
 
-@phase("Network")
-def change_one_by_one(run: Run, machine: Machine) -> None:
-    take_turns("network of", steps.to_change(run), steps.change_network, run, machine)
-
-
-@phase("Network")
-def change_before_repairs(run: Run, machine: Machine) -> None:
-    take_turns("network of", steps.before_repairs(run), steps.change_network, run, machine)
-
-
-@phase("Network")
-def change_after_repairs(run: Run, machine: Machine) -> None:
-    take_turns("network of", steps.after_repairs(run), steps.change_network, run, machine)
+prepare = phase_of("Machines", Part(steps.prepare_trial))
+change_one_by_one = _one_by_one(steps.to_change)
+change_before_repairs = _one_by_one(steps.before_repairs)
+change_after_repairs = _one_by_one(steps.after_repairs)

@@ -5,13 +5,10 @@ from __future__ import annotations
 from deploys.notify import steps
 from homelab.site.model import Machine
 from operations import targets
-from operations.phase import phase
+from operations.phase import Part, phase, phase_of
 from operations.run import Run
 
-
-@phase("Timers", on=targets.nodes)
-def install(run: Run, machine: Machine) -> None:
-    steps.install_messages(run, machine)
+install = phase_of("Timers", Part(steps.install_messages, on=targets.nodes))
 
 
 @phase("Checks", on=targets.anchor)

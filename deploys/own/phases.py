@@ -10,13 +10,8 @@ from homelab import own_files
 from homelab.hints import hint
 from homelab.site.model import Machine
 from operations import stage
-from operations.phase import phase
+from operations.phase import Part, phase, phase_of
 from operations.run import Run, once, refuse
-
-
-@phase("Checks", when=lambda run: run.site.deploys)
-def check(run: Run, machine: Machine) -> None:
-    _check(run)
 
 
 @once
@@ -25,6 +20,9 @@ def _check(run: Run) -> None:
         logger.warning(f"a restore leaves out your own deploys; afterwards run: {hint('deploy')}")
     else:
         refuse([str(fault) for fault in own_files.faults(run.site, host.data.site_file)])
+
+
+check = phase_of("Checks", Part(_check, when=lambda run: run.site.deploys))
 
 
 @phase("Your deploys", when=lambda run: run.site.deploys and not run.snapshot)

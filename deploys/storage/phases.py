@@ -14,7 +14,7 @@ from deploys.storage.documents import POWER, REMAINS, RULES, linked
 from homelab.site import derived
 from homelab.site.model import Machine
 from operations import ceph, layer, stage, targets
-from operations.phase import phase
+from operations.phase import Part, phase, phase_of
 from operations.run import Run, ask_all, once, refuse
 
 HAS_PYTHON = "python3 -c 'import json, zipfile' 2>/dev/null && echo yes || echo no"
@@ -23,11 +23,6 @@ MOUNTS = (
     'awk \'$3 == "ceph" || $3 == "fuse.ceph-fuse" {print $2}\' /proc/mounts && '
     "{ [ ! -e /sys/bus/rbd/devices ] || ls /sys/bus/rbd/devices; }"
 )
-
-
-@phase("Checks")
-def check(run: Run, machine: Machine) -> None:
-    _check_all(run)
 
 
 @once
@@ -40,6 +35,9 @@ def _check_all(run: Run) -> None:
     for warning in (problem for problem in found if not problem.fatal):
         logger.warning(f"preflight: {warning}")
     refuse([str(problem) for problem in found if problem.fatal])
+
+
+check = phase_of("Checks", Part(_check_all))
 
 
 @once

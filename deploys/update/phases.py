@@ -4,13 +4,10 @@ from __future__ import annotations
 
 from deploys.update import steps
 from homelab.site.model import Machine
-from operations.phase import phase
+from operations.phase import Part, phase, phase_of
 from operations.run import Run
 
-
-@phase("Machines")
-def rewrite_files(run: Run, machine: Machine) -> None:
-    steps.rewrite_files(run, machine)
+rewrite_files = phase_of("Machines", Part(steps.rewrite_files))
 
 
 @phase("Machines")

@@ -5,26 +5,25 @@ from __future__ import annotations
 from deploys.health import steps as health
 from deploys.runtime import steps as node
 from deploys.upgrade import steps
-from homelab.site import derived
-from homelab.site.model import Machine
-from operations import stage, targets
-from operations.phase import Finished, phase, take_turns
+from operations import targets
+from operations.phase import Finished, Part, phase_of
 from operations.run import Run
 
 
-@phase("Upgrade")
-def one_by_one(run: Run, machine: Machine) -> None:
-    if run.outdated and machine in run.members and machine in derived.control_planes(run.site):
-        steps.check_control_plane(run)
-    if machine == run.anchor and run.outdated:
-        steps.check_before(run)
-        health.mark_nodes(run)  # a killed upgrade may have left a node cordoned
-    take_turns("upgrade of", steps.to_upgrade(run), steps.upgrade_machine, run, machine)
-    if steps.only():
-        stage.note_stage(name="Stage: all other machines keep their version")
-        raise Finished
+def _outdated(run: Run) -> bool:
+    return bool(run.outdated)
 
 
-@phase("Upgrade", on=targets.nodes, when=lambda run: run.outdated)
-def load_images(run: Run, machine: Machine) -> None:
-    node.load_images(run)
+def _end() -> None:
+    raise Finished
+
+
+one_by_one = phase_of(
+    "Upgrade",
+    Part(steps.check_control_plane, targets.control_planes, targets.members, _outdated),
+    Part(steps.check_before, targets.anchor, when=_outdated),
+    Part(health.mark_nodes, targets.anchor, when=_outdated),  # a killed run may have left a cordon
+    Part(steps.upgrade_machine, only=steps.to_upgrade, turns="upgrade of"),
+    Part(_end, when=lambda _: steps.only(), after="all other machines keep their version"),
+)
+load_images = phase_of("Upgrade", Part(node.load_images, on=targets.nodes, when=_outdated))

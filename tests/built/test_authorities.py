@@ -11,6 +11,7 @@ import pytest
 
 from deploys.backup import restore
 from deploys.backup.programs import etcd_file
+from deploys.kubeadm import from_backup
 from deploys.kubeadm.documents import apiserver
 from deploys.kubeadm.documents.kubeadm_config import cluster_documents
 from homelab.documents.run_secrets import RunSecrets
@@ -96,7 +97,7 @@ def start(machine: Machine, key: str, place: str) -> None:
         "--listen-client-urls=https://127.0.0.1:2379 >/run/etcd.log 2>&1 </dev/null &"
     )
     if key == NEW:
-        machine.does(f"set -eu\n{restore.distrust_script()}")
+        machine.does(f"set -eu\n{from_backup.distrust_script()}")
     machine.does("rm -f /run/stop; setsid api >/dev/null 2>&1 </dev/null &")
     ready = f"{OWN_KUBECTL} get --raw /readyz"
     wait_until(lambda: machine.sh(ready).code == 0, "the API server is ready", 110)
@@ -113,7 +114,7 @@ def test_the_old_keys_are_worth_nothing_afterwards(plane: Machine) -> None:
                "cp /etc/kubernetes/admin.conf /root/old.conf")  # fmt: skip
     plane.does("touch /run/stop; pkill -KILL -x kube-apiserver; pkill -KILL -x etcd; sleep 2")
 
-    start(plane, NEW, restore.place_script("cp1", ADDRESS, "new"))
+    start(plane, NEW, from_backup.place_script("cp1", ADDRESS, "new"))
     read = f"{OWN_KUBECTL} get secret mine -o 'jsonpath={{.data.word}}'"
     assert plane.does(read) == "YmVmb3Jl"  # "before"
     plane.does(f"{CTL} snapshot save /run/etcd.db")  # the next backup, with the raised revision
@@ -121,7 +122,7 @@ def test_the_old_keys_are_worth_nothing_afterwards(plane: Machine) -> None:
     assert "NotFound" in plane.sh(f"{OWN_KUBECTL} get configmap kube-root-ca.crt").err
     trust = f"{OWN_KUBECTL} -n kube-system get configmap {trusted} -o yaml | grep -c BEGIN"
     assert plane.does(trust) == "2\n"  # the CA of clients, and that of the front proxy
-    plane.does(step_script(AGAIN, restore.renew_secrets_script()))
+    plane.does(step_script(AGAIN, from_backup.renew_secrets_script()))
     wait_until(lambda: plane.sh(read).out == "YmVmb3Jl", "the new key alone opens it", 110)
     assert OLD not in plane.read(apiserver.ENCRYPTION)
     assert plane.does(f"{OWN_KUBECTL} get secret signed -o 'jsonpath={{.data.token}}'") == ""

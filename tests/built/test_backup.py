@@ -20,6 +20,7 @@ from deploys.backup.names import NOT_PRUNED, PROGRAMS, RESTIC
 from deploys.backup.programs import Failure, etcd_file, etcd_space
 from deploys.backup.programs.environment import FILE, Credentials
 from deploys.backup.released import INVENTORY, archived_files, backup_layer
+from deploys.kubeadm import from_backup
 from deploys.kubeadm.documents import apiserver
 from deploys.upgrade.operations.upgrade import SNAPSHOT, snapshot_script
 from homelab.documents.document import Document
@@ -147,7 +148,7 @@ def test_a_backup_makes_the_cluster_again_on_a_blank_machine(
     new.does(restore.read_script(site(), "latest"))
     assert new.read(f"{restore.FOLDER}/encryption.yaml") == encryption(KEY)
     assert new.read(f"{restore.FOLDER}/site.py") == "the inventory\n"
-    new.does(restore.place_script("cp2", "192.168.0.12"))
+    new.does(from_backup.place_script("cp2", "192.168.0.12"))
     for name in SHARED_PKI.split():
         path = f"/etc/kubernetes/pki/{name}"
         assert new.read(path) == plane.read(path)
@@ -262,7 +263,7 @@ def test_a_full_etcd_is_saved_and_comes_back_with_room(plane: Machine) -> None:
 
     plane.does("pkill -KILL -x etcd; rm -r /var/lib/etcd")
     plane.does(restore.read_script(site(), "latest"))
-    plane.does(restore.place_script("cp1", "192.168.0.11"))
+    plane.does(from_backup.place_script("cp1", "192.168.0.11"))
     start_etcd(plane, QUOTA)
     after = json.loads(plane.does(everything))
     assert after["kvs"] == before["kvs"]
@@ -315,7 +316,7 @@ def test_a_restored_etcd_is_another_cluster(plane: Machine) -> None:
     back_up(plane)
     plane.does("pkill -KILL -x etcd; rm -r /var/lib/etcd")
     plane.does(restore.read_script(site(), "latest"))
-    plane.does(restore.place_script("cp1", "192.168.0.11"))
+    plane.does(from_backup.place_script("cp1", "192.168.0.11"))
     start_etcd(plane)
     assert plane.does(cluster_id) != old
 

@@ -102,6 +102,9 @@ def test_no_subjects_import_each_other_in_a_circle() -> None:
     assert "runtime" in graph["kubeadm"]
     assert {own: found - graph.keys() for own, found in graph.items() if found - graph.keys()} == {}
     TopologicalSorter(graph).prepare()  # raises CycleError
+    # Without a circle, this puts Debian below Kubernetes, and the backups above it.
+    assert "host" in graph["kubeadm"]
+    assert "kubeadm" in graph["backup"] & graph["cilium"]
 
 
 def test_the_source_imports_no_old_name() -> None:

@@ -2,29 +2,31 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from deploys.backup.volumes import restore
 from deploys.backup.volumes.plan import Plan
-from homelab.site import derived
 from homelab.site.model import Machine
-from operations.phase import phase
+from operations import targets
+from operations.phase import Part, phase_of
 
 
-@phase("Stop the pods", after="stop the pods")
-def stop_pods(plan: Plan, machine: Machine) -> None:
-    if machine in derived.control_planes(plan.run.site):
-        restore.begin(plan)
-    if machine == plan.run.anchor:
-        restore.stop_pods(plan)
+def _planes(plan: Plan) -> Sequence[Machine]:
+    return targets.control_planes(plan.run)
 
 
-@phase("Restore", after="restore")
-def fill(plan: Plan, machine: Machine) -> None:
-    restore.fill_volumes(plan, machine)
+def _anchor(plan: Plan) -> Sequence[Machine]:
+    return targets.anchor(plan.run)
 
 
-@phase("Start the pods", after="start the pods")
-def start_pods(plan: Plan, machine: Machine) -> None:
-    if machine == plan.run.anchor:
-        restore.start_pods(plan)
-    if machine in derived.control_planes(plan.run.site):
-        restore.finish(plan)
+stop_pods = phase_of(
+    "Stop the pods",
+    Part(restore.begin, on=_planes, after="stop the pods"),
+    Part(restore.stop_pods, on=_anchor),
+)
+fill = phase_of("Restore", Part(restore.fill_volumes, after="restore"))
+start_pods = phase_of(
+    "Start the pods",
+    Part(restore.start_pods, on=_anchor, after="start the pods"),
+    Part(restore.finish, on=_planes),
+)

@@ -5,18 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING
 
-from deploys.cilium.documents import migration
-from deploys.runtime.documents import cni_bridge
 from facts.host.protected import ETCD, SHADOW
 from facts.view import Observed, View
 from homelab.drift.finding import Finding
-from homelab.paths import CALICO_CONFLIST, CNI_CONF
+from homelab.paths import BRIDGE_CONFLIST, CALICO_CONFLIST, CILIUM_CONFLIST, CNI_CONF
 from homelab.site import derived
 
 if TYPE_CHECKING:
     from facts.host.modes import Entry
 
-POD_NETWORKS = (migration.CONFLIST, cni_bridge.CONFLIST)
+POD_NETWORKS = (CILIUM_CONFLIST, BRIDGE_CONFLIST)
 
 
 def findings(view: View, observed: Observed) -> Iterator[Finding]:

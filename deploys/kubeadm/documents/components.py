@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
+from deploys.host.documents import SHUTDOWN_GRACE_S
 from homelab.documents.text import merge_tables
 from homelab.documents.traits import Traits
 from homelab.site import derived
 from homelab.site.model import Site, Timings
 
-# The time of kubelet's graceful shutdown; logind must allow it (deploys/host/documents.py).
-SHUTDOWN_GRACE_S = 60
 SHUTDOWN_CRITICAL_S = 20
 DNS_NUMBER = 10  # kubeadm gives DNS the tenth address of the service CIDR
 # For TLS 1.2; those of TLS 1.3 can't be chosen. HTTP/2 needs AES_128_GCM (RFC 9113, 9.2.2).

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from pyinfra.api.exceptions import DeployError
 
-from deploys.backup import operations as restore_operation
-from deploys.backup import restore
-from deploys.kubeadm import layers
+from deploys.kubeadm import from_backup, layers
 from deploys.kubeadm.steps import join
 from homelab.hints import hint
 from homelab.site import derived
@@ -42,7 +40,7 @@ def create_authorities(run: Run) -> None:
     kubeadm.create_authority(
         name="First control plane: certificates",
         site=run.site.name,
-        restore=restore.place_script(run.anchor.name, run.anchor.address, run.authorities)
+        restore=from_backup.place_script(run.anchor.name, run.anchor.address, run.authorities)
         if run.snapshot
         else ":",
     )
@@ -64,7 +62,7 @@ def start_nodes(run: Run, machine: Machine, finalize: bool = True) -> None:
         name="First control plane: start" if first else "Control planes: kubelets start",
         first=first,
         endpoint=derived.endpoint(run.site),
-        before_api=restore.distrust_script() if run.authorities else "",
+        before_api=from_backup.distrust_script() if run.authorities else "",
         on_failure=conditions.machine_sound(run.site, machine),
         finalize=finalize,
     )
@@ -92,9 +90,9 @@ def write_records(run: Run, machine: Machine) -> None:
     seconds, on_failure = run.site.timings.gate_s, conditions.machine_sound(run.site, machine)
     kubeadm.record_configuration(name="First control plane: the cluster's configuration")
     if run.authorities:  # while this API server is the only one
-        restore_operation.renew_secrets(
+        from_backup.renew_secrets(
             name="Restore: Secrets and tokens with the new keys",
-            script=restore.renew_secrets_script(),
+            script=from_backup.renew_secrets_script(),
         )
     # admin.conf has no rights before the step above.
     gate.pass_gate(

@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
-from gevent.lock import RLock
 from pyinfra import host, inventory, logger
 from pyinfra.api.exceptions import DeployError
 
-from deploys.backup.volumes.leaving import check_volumes
 from deploys.kubeadm import operations as membership
 from deploys.kubeadm import quorum
-from deploys.removal.reading import secrets_of
 from facts.kubernetes.etcd import Etcd
 from homelab.site import derived
 from homelab.site.model import Machine, Role
@@ -33,34 +30,8 @@ class Plan:
     to_save: frozenset[str] = frozenset()  # machines that back up their volumes first
 
 
-_turn = RLock()
-_plan: list[Plan] = []
-
-
-def plan_once(run: Run) -> Plan:
-    """The requested removal, checked once for all hosts. DeployError before anything is changed."""
-    with _turn:
-        if not _plan:
-            plan = _make_plan(run)
-            to_save = check_volumes(
-                plan.run, _with_current_volumes(plan), plan.reachable, plan.anchor
-            )
-            _plan.append(replace(plan, to_save=to_save))
-        return _plan[0]
-
-
-def _with_current_volumes(plan: Plan) -> list[Machine]:
-    """Return the leaving machines, without those that have returned after their removal. Their old
-    data would become the newest backup of claims that have moved on."""
-    returned = [one for one in plan.leaving if secrets_of(plan.run).is_removed(one.name)]
-    for one in returned:
-        logger.warning(
-            f"{one.name} was removed before: its volume folders stay, with no new backup"
-        )
-    return [one for one in plan.leaving if one not in returned]
-
-
-def _make_plan(run: Run) -> Plan:
+def make_plan(run: Run) -> Plan:
+    """Return the requested removal. DeployError if it is refused."""
     site, name = run.site, host.data.get("machine")
     reachable = frozenset(target.name for target in inventory.get_active_hosts())
     if host.data.get("cluster"):

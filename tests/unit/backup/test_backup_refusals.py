@@ -9,6 +9,7 @@ from deploys.backup import restore as steps
 from deploys.backup.programs import backup, etcd_space, restore
 from deploys.backup.volumes import operations as volumes
 from deploys.backup.volumes.names import PROGRAM
+from deploys.kubeadm import from_backup
 from facts.preflight.survey import CLAIM
 from tests.unit.backup.control_plane import ETCDCTL, Plane, etcd_snapshot
 from tests.unit.documents.document_sites import lab
@@ -16,7 +17,7 @@ from tests.unit.documents.document_sites import lab
 FOLDER = "pvc-1_photos_data"
 STEPS = {
     "read": lambda: operations.read_backup._inner(steps.read_script(lab(), "latest"), print, ""),
-    "renew secrets": lambda: operations.renew_secrets._inner(steps.renew_secrets_script()),
+    "renew secrets": lambda: from_backup.renew_secrets._inner(from_backup.renew_secrets_script()),
     "back up": lambda: volumes.back_up._inner("advice"),
     "verify": lambda: volumes.back_up._inner("advice", verify=True),
     "save replaced": lambda: volumes.save_replaced._inner({FOLDER: "photos/data"}),

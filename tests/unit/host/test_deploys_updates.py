@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from deploys.host.steps.updates import describe, fault
+from deploys.patching.steps import describe, fault
 from facts.host import apt, updates
 from facts.host.apt import Apt
 from facts.host.updates import Updates
