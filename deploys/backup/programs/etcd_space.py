@@ -1,7 +1,13 @@
 """A backup under etcd's alarm NOSPACE, and its way back.
 
-Such a snapshot holds the alarm, and is as large as the quota. etcdutl restores both, and compacts
-nothing. So a restore writes the file anew; the pages: go.etcd.io/bbolt, internal/common.
+Such a snapshot holds the alarm, and is as large as the quota. So a restore writes the file anew;
+the pages: go.etcd.io/bbolt, internal/common.
+
+Not with etcd's programs: etcdutl's restore and defrag keep the alarm and all revisions, and
+--mark-compacted only schedules a compaction. Only a running etcd clears an alarm. A blank machine
+has none until the backup is in place, which is too late to refuse one that would be full again.
+https://github.com/etcd-io/etcd/blob/v3.6.11/etcdutl/snapshot/v3_snapshot.go#L371
+https://github.com/etcd-io/etcd/blob/v3.6.11/server/etcdserver/apply/apply.go#L232
 """
 
 from __future__ import annotations
