@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import hashlib
 import re
+import shutil
 import struct
 from collections.abc import Iterable
 from pathlib import Path
@@ -71,7 +72,8 @@ def make_room(file: Path) -> None:
             f"it was made while etcd had no space, and its objects alone need {size >> 20} MiB, so "
             "the restored etcd would be full again. Restore an older backup, by its id"
         )
-    plane.run("etcdutl", "snapshot", "status", new)  # bbolt checks all pages
+    if shutil.which("etcdutl"):  # a blank machine lacks it for the plan, but not for the restore
+        plane.run("etcdutl", "snapshot", "status", new)  # bbolt checks all pages
     if etcd_file.present(new) != present:
         raise Failure("its copy without old revisions has other objects. Restore an older backup")
     new.replace(file)

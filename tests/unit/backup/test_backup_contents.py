@@ -143,6 +143,13 @@ def test_the_copy_of_a_full_etcd_must_have_all_objects(plane, monkeypatch):
     assert plane.db.read_bytes() == data
 
 
+def test_a_blank_machine_without_etcdutl_shows_the_backup_of_a_full_etcd(plane):
+    plane.db.write_bytes(etcd_snapshot({"namespaces/kube-system": "1"}, etcd_space.NOSPACE))
+    assert plane.run(backup)[0] == 0
+    (plane.folder / "etcdutl").unlink()
+    assert plane.show().get("refused") is None
+
+
 def test_the_files_of_a_silent_etcd_are_kept_with_their_key_and_on_the_disk(plane, monkeypatch):
     (plane.settings.etcd / "member/snap").mkdir()
     (plane.settings.etcd / "member/snap/db").write_text("data")
