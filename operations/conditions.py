@@ -268,12 +268,12 @@ def manifests_exist() -> Condition:
     """kubeadm moves an old manifest away before the new one comes. If the machine lost power in
     between, the pod does not run. Then a gate restores the old manifest from its copy. That gate
     holds the lock of the steps, because kubeadm of an earlier run may still be at work."""
-    each = f"for f in {' '.join(kept.MANIFESTS)}; do [ -e $f ] ||"
+    parts = {"manifests": " ".join(kept.MANIFESTS), "kept": kept.KEPT}
     return Condition(
         "no static pod's manifest is missing",
-        f"{each} {{ echo $f is missing; exit 1; }}; done; echo none",
+        shell.fragment("operations/conditions.sh", "manifests_exist", **parts),
         f"sudo ls {kept.FOLDER} {kept.KEPT}{kept.FOLDER}",
-        nudge=f"{each} cp -p {kept.KEPT}$f $f; done",
+        nudge=shell.fragment("operations/conditions.sh", "restore_manifests", **parts),
     )
 
 

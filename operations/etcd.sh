@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2086 # the parts are shell text, not variables
-# Fragments for etcd.py and conditions.py, which explain them. CTL is etcdctl with its endpoints.
+# Fragments that are explained where Python uses them. CTL is etcdctl with its endpoints.
 is_leader() {
   ${CTL} endpoint status -w fields 2>/dev/null | awk '$1 == "\"MemberID\"" {me = "id" $3} \
     $1 == "\"Leader\"" {leader = "id" $3} END {exit !me || me != leader}'
@@ -24,4 +24,11 @@ one_leader() {
     { ${CTL} endpoint health --cluster 2>&1 | tail -n 1; exit 1; }; \
     ${CTL} endpoint status --cluster -w fields | awk '$1 == "\"Leader\"" {l[$3]} \
     END {n = 0; for (i in l) n++; print n " leaders"; exit n != 1}'
+}
+try_to_move_leader() {
+  if ${IS_LEADER}; then
+    # if this fails, the others elect a leader when this member is removed
+    next=$(${NEXT_LEADER}) || :
+    [ -z "$next" ] || ${OWN} move-leader "$next" || :
+  fi
 }

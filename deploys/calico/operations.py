@@ -54,9 +54,4 @@ def delete_objects() -> Generator[StringCommand, None, None]:
 @operation()
 def clean_node() -> Generator[StringCommand, None, None]:
     """After :func:`delete_objects`, when kubelet may not have stopped Calico's pod yet."""
-    stop = (
-        "pods=$(crictl pods -q --state ready --namespace '^kube-system$' "
-        "--label k8s-app=calico-node)\n"
-        'for pod in $pods; do crictl --timeout 60s stopp "$pod" >/dev/null; done'
-    )
-    yield StringCommand(step_script(stop, WIPE_CALICO))
+    yield StringCommand(step_script(shell.script("deploys/calico/programs/stop.sh"), WIPE_CALICO))

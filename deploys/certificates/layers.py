@@ -81,12 +81,8 @@ def maintenance_turn(machine: Machine, taken: str) -> str:
 def _others_work(others: Sequence[str]) -> str:
     """Shell that fails if the API server of another control plane is not ready: the renewal of an
     earlier night may have broken it, and the same may happen here."""
-    return f"""for address in {" ".join(others)}; do
-	[ "$({conditions.CURL} "https://$address:{derived.API_PORT}/readyz")" = 200 ] || {{
-		echo "the API server of $address is not ready, so nothing was interrupted" >&2
-		exit 1
-	}}
-done"""
+    return shell.fragment("deploys/certificates/layers.sh", "others_work", others=" ".join(others),
+                          curl=conditions.CURL, port=derived.API_PORT)  # fmt: skip
 
 
 def defragment_script() -> str:

@@ -12,6 +12,7 @@ from deploys.fencing.programs.etcd import PREFIX
 from deploys.fencing.programs.taint import KEY, TAINT
 from facts.kubernetes.etcd import local_etcdctl
 from facts.layer import APPLIED
+from homelab import shell
 from homelab.documents.job import UNITS
 from operations.kubeadm import OWN_KUBECTL
 from operations.step import AGAIN, step_script
@@ -26,8 +27,9 @@ def remove_script(with_records: bool) -> str:
         FORGET,
         f"values=$(again {OWN_KUBECTL} get nodes -o 'jsonpath={values}')",
         # The service of `homelab fence` takes over the wait for a fenced node.
-        f'case " $values " in *" {TAINT["value"]} "*) (\n{unfence_script()}) 9>&- ;; esac',
-    )
+        shell.fragment("deploys/fencing/operations.sh", "if_fenced",
+                       value=TAINT["value"], unfence=unfence_script()),
+    )  # fmt: skip
     return step_script(
         f"systemctl stop {SERVICE} 2>/dev/null || :",
         *(records if with_records else ()),

@@ -8,7 +8,7 @@ from pyinfra.api import FunctionCommand, StringCommand, operation
 
 from homelab import shell
 from operations.drain import cordon_script, uncordon_script
-from operations.etcd import etcdctl, is_leader, next_leader
+from operations.etcd import FRAGMENTS, etcdctl, is_leader, next_leader
 from operations.kubeadm import OWN_KUBECTL, claim_machine
 from operations.step import AGAIN, step_script
 from operations.takeover import Takeover, require_successor
@@ -34,14 +34,11 @@ def give_away_script(site: str, address: str) -> str:
     again if this run is killed.
     """
     own = f"timeout 10 {etcdctl([address])} --command-timeout=3s"
+    parts = {"own": own, "is_leader": is_leader(own), "next_leader": next_leader(own, address)}
     return step_script(
         claim_machine(site, "joining"),
         "systemctl disable --now keepalived 2>/dev/null || :",
-        f"if {is_leader(own)}; then",
-        # if this fails, the others elect a leader when this member is removed
-        f"  next=$({next_leader(own, address)}) || :",
-        f'  [ -z "$next" ] || {own} move-leader "$next" || :',
-        "fi",
+        shell.fragment(FRAGMENTS, "try_to_move_leader", **parts),
     )
 
 

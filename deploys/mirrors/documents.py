@@ -11,6 +11,7 @@ import json
 from collections.abc import Iterable, Mapping
 
 from facts.layer import APPLIED
+from homelab import shell
 from homelab.documents.document import Document, Layer
 from homelab.documents.text import header, remove_undeclared
 from homelab.paths import CERTS, CRIO_LOGINS
@@ -29,6 +30,7 @@ DIAL = "3s"
 LOGIN_FILES = (CRIO_LOGINS, f"{APPLIED}/{LOGINS}")
 
 REMAINS = Layer(LAYER, (), absent=(LIST,), swept="/etc")
+_FRAGMENTS = "deploys/mirrors/documents.sh"
 
 
 def mirrors(site: Site) -> Layer:
@@ -70,13 +72,8 @@ def sweep(keep: Iterable[str] = ()) -> str:
     back. The CAs go last: containerd fails each pull while a hosts.toml names a missing one."""
     kept = list(keep)
     lines = [remove_undeclared("mirrors/documents", top, kept) for top in (CERTS, CAS)]
-    lines += [
-        f"for old in {hosts_file('*')}{BEFORE}; do",
-        f'  case " {" ".join(kept)} " in *" ${{old%.*}} "*) continue ;; esac',
-        '  [ ! -e "$old" ] || [ -e "${old%.*}" ] || mv "$old" "${old%.*}"',
-        "done",
-    ]
-    return "\n".join(lines)
+    back = shell.fragment(_FRAGMENTS, "put_back", old=hosts_file("*") + BEFORE, kept=" ".join(kept))
+    return "\n".join([*lines, back])
 
 
 def _keep_owners(paths: list[str]) -> str:
@@ -138,13 +135,8 @@ def _as_written(site: Site, blank: list[Document]) -> str:
     """Shell: each file with a login has the hash, mode and owner of its record, and is as declared
     apart from the logins. It prints no hash, from which a password could be guessed."""
     paths = [CRIO_LOGINS] if site.kubernetes.runtime == "cri-o" else [d.path for d in blank]
-    lines = [
-        'differs() { echo "$1, which has a login, is not as declared"; exit 1; }',
-        f"for file in {' '.join(paths)}; do",
-        """  now="$(sha256sum <"$file" | cut -c-64) $(stat -c '%a %U %G %n' "$file")\"""",
-        f'  grep -qxF "$now" {APPLIED}/{LOGINS} || differs "$file"',
-        "done 2>/dev/null",
-    ]
+    record = f"{APPLIED}/{LOGINS}"
+    lines = [shell.fragment(_FRAGMENTS, "as_recorded", paths=" ".join(paths), record=record)]
     lines += [
         f"grep -v '^{LOGIN_LINE}' {d.path} | sha256sum | grep -q {d.sha256} || differs {d.path}"
         for d in blank

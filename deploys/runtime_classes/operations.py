@@ -8,20 +8,16 @@ from pyinfra.api import StringCommand, operation
 
 from deploys.runtime_classes.documents import LAYER, LIST
 from facts.layer import APPLIED
+from homelab import shell
 from operations.kubeadm import KUBECTL
 from operations.step import AGAIN, step_script
 
 
 def prune_script(keep: Sequence[str]) -> str:
     """Shell for a control plane. It deletes only classes that an earlier deploy has listed."""
-    return step_script(
-        AGAIN,
-        f"[ -e {LIST} ] || exit 0",
-        f'request() {{ {KUBECTL} delete --ignore-not-found "runtimeclass/$class"; }}',
-        f"for class in $(sed '/^#/d' {LIST}); do",
-        f'  case " {" ".join(keep)} " in *" $class "*) ;; *) again request ;; esac',
-        "done",
-    )
+    parts = {"list": LIST, "kubectl": KUBECTL, "keep": " ".join(keep)}
+    script = shell.fragment("deploys/runtime_classes/operations.sh", "prune", **parts)
+    return step_script(AGAIN, script)
 
 
 @operation()

@@ -330,6 +330,13 @@ def test_long_shell_scripts_are_in_files_for_shellcheck() -> None:
     assert found == set()
 
 
+def test_no_loop_or_branch_spans_lines_of_a_python_string() -> None:
+    """It belongs into a file, where shellcheck reads it: homelab/shell.py."""
+    begins = re.compile(r"; (then|do)$|^\s*case .* in( .*\()?$", re.MULTILINE)
+    found = {f for f in files(*LAYERS) for text in strings(tree(f)) if begins.search(text)}
+    assert sorted(map(relative_path, found)) == []
+
+
 def test_no_process_is_chosen_by_its_name():
     """Any pod can give a process any name. Ask systemd, or the runtime: homelab/static_pods.sh."""
     by_name = re.compile(r"\b(pgrep|pkill(?! -P )|pidof|killall)\b|\bps -C\b|/comm\b")

@@ -8,6 +8,7 @@ from deploys.firewall import operations as trial
 from deploys.firewall.documents import firewall
 from deploys.host.documents import NO_SWAP, host, sysctls
 from deploys.host.operations import disk
+from homelab import shell
 from homelab.documents.traits import Traits
 from homelab.site import derived
 from homelab.site.model import Machine, Site
@@ -81,9 +82,7 @@ def base_conditions(site: Site, machine: Machine, traits: Traits) -> list[Condit
         ),
         Condition(
             "the kernel has the declared settings",
-            f'for s in {wanted}; do now=$(sysctl -n "${{s%%=*}}"); '
-            '[ "$now" = "${s#*=}" ] || bad="$bad ${s%%=*} is $now;"; done; '
-            'echo "${bad:-as declared}"; [ -z "${bad:-}" ]',
+            shell.fragment("deploys/host/steps/base.sh", "has_sysctls", wanted=wanted),
             "sudo sysctl --system | less  # the last file that sets a value wins",
         ),
         Condition(

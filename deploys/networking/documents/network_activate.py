@@ -122,15 +122,13 @@ def rewrite(site: Site) -> Rewrite:
     trial that reloads networkd also sets up the bond's members again.
     """
     running = "systemctl list-units --plain --no-legend --state=active,activating,failed"
+    top = FOLDER.rpartition("/")[0]
     return Rewrite(
         passive=tuple(document.path for document in drop_ins(site, DROP_IN)),
         when=f'[ ! -e {TRIAL} ] && units=$({running} {shlex.join(PATTERNS)}) && [ -z "$units" ]',
         # else the next activation would restart networkd for the comments
         then=shell.script(_HASHES)
-        + f"""for part in conf files; do
-	[ ! -e /run/homelab/networkd.$part ] ||
-		(hash_$part {FOLDER.rpartition("/")[0]}) >/run/homelab/networkd.$part 2>/dev/null || :
-done""",
+        + shell.fragment("deploys/networking/programs/network_rewrite.sh", "rehash", top=top),
     )
 
 
