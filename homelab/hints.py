@@ -66,6 +66,11 @@ def hint(command: str, *words: str, inventory: Path | str | None = None, **data:
     return f"{homelab or './nox -s homelab --'} {rest}"
 
 
+def option(key: str, value: str) -> str:
+    """Return one option of a deploy: `--ignore-ceph w1`, or `--data ignore_ceph=w1` for pyinfra."""
+    return " ".join(_option(key, value)) if program() else f"--data {key}={value}"
+
+
 def page(path: str) -> str:
     """A page such as docs/recover/backup.md#s3: the command that shows it, or its file."""
     if file := manual.pages().get(name := manual.name_of(path)):

@@ -7,7 +7,7 @@ from collections.abc import Collection
 
 from deploys.kubeadm import quorum
 from facts.preflight.identity import Member
-from homelab.hints import hint, page, reword
+from homelab.hints import hint, option, page
 from operations.running import Running
 
 
@@ -95,7 +95,7 @@ def if_gone(running: Running, member: Member) -> str:
 
 def flag(key: str, given: Collection[str], name: str) -> str:
     """Return an option with one more name. Of an option that is repeated, only the last counts."""
-    return reword(f"--data {key}={','.join(sorted({*given, name}))}")
+    return option(key, ",".join(sorted({*given, name})))
 
 
 def _planes(running: Running) -> set[str]:

@@ -12,7 +12,7 @@ from deploys.membership.protections import PROTECTIONS
 from deploys.membership.request import Request
 from deploys.preflight.view import Problem
 from facts.preflight.identity import Member, hardware_of
-from homelab.hints import hint, page, reword
+from homelab.hints import hint, option, page
 from homelab.site import derived
 from homelab.site.model import Machine
 from operations.running import Running
@@ -297,7 +297,7 @@ def _undeclared(running: Running, request: Request) -> Iterator[Problem]:
 def _ceph(running: Running, request: Request) -> Iterator[Problem]:
     """The firewall opens Ceph's ports only on workers, and only if a machine has data disks."""
     site, ceph = running.site, running.ceph
-    ignored = request.ignore_ceph
+    ignored, storage = request.ignore_ceph, page("docs/applications/storage.md")
     if not running.has_ceph or request.command not in ("deploy", "restore") or site.name in ignored:
         return
     if not derived.has_ceph(site):
@@ -306,9 +306,8 @@ def _ceph(running: Running, request: Request) -> Iterator[Problem]:
             yield Problem(
                 site.name, "Ceph",
                 f"no machine has data_disks, but Ceph {state}, and this would close its ports",
-                reword("Declare them again, or remove Ceph first: docs/applications/storage.md. "
-                       "If its volumes "
-                       "may stand still, add: ") + advice.flag("ignore_ceph", ignored, site.name))
+                f"Declare them again, or remove Ceph first: {storage}. If its volumes may stand "
+                "still, add: " + advice.flag("ignore_ceph", ignored, site.name))
         return
     for machine in site.machines:
         identity = running.identities.get(machine.name)
@@ -322,10 +321,8 @@ def _ceph(running: Running, request: Request) -> Iterator[Problem]:
                 machine.name, "Ceph",
                 f"it {runs} a monitor or an OSD, but the inventory declares it as no worker, which "
                 "would close their ports",
-                reword("Declare it as a worker again, or move Ceph away first: "
-                       "docs/applications/storage.md. If "
-                       "Ceph can do without it, add: ")
-                + advice.flag("ignore_ceph", ignored, machine.name))
+                f"Declare it as a worker again, or move Ceph away first: {storage}. If Ceph can do "
+                "without it, add: " + advice.flag("ignore_ceph", ignored, machine.name))
 
 
 def _protections(running: Running, request: Request) -> Iterator[Problem]:
@@ -335,7 +332,7 @@ def _protections(running: Running, request: Request) -> Iterator[Problem]:
         if (removes or (request.command == "reset" and one.guards_reset))
         and one.is_on(running) and not one.is_declared(running.site)
     ]
-    flag = reword(f"--data disable={','.join(one.name for one in lost)}")
+    flag = option("disable", ",".join(one.name for one in lost))
     for one in (one for one in lost if one.name not in request.disable):
         yield Problem(
             running.site.name, "lost protection",

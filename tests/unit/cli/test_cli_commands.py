@@ -158,6 +158,12 @@ def test_a_hint_is_never_rewritten(program):
     assert [hints.reword(f"run {text}.") for text in made] == [f"run {text}." for text in made]
 
 
+def test_an_option_is_written_for_the_program_that_the_user_has():
+    assert hints.option("ignore_ceph", "a,b") == "--ignore-ceph a,b"
+    del os.environ["HOMELAB_COMMAND"]
+    assert hints.option("ignore_ceph", "a,b") == "--data ignore_ceph=a,b"
+
+
 def test_the_fix_for_unread_artefacts_is_the_command_of_their_error(tmp_path):
     site = load_site("inventory.py")
     site = site.replace(artefacts=Artefacts(source="bundle", base=str(tmp_path)))
