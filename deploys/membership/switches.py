@@ -14,7 +14,7 @@ from deploys.fencing.documents import PACKAGE
 from deploys.fencing.subject import of_machine
 from deploys.membership.request import read_request
 from deploys.preflight.view import Problem
-from homelab.hints import reword
+from homelab.hints import option
 from operations.phase import Part, phase_of
 from operations.quiet import read_quietly
 from operations.run import Run, ask_all, once, refuse
@@ -45,7 +45,7 @@ def _check_all(run: Run) -> None:
     ]
     settings = ask_all(changing, lambda there: read_quietly(there, READ))
     fenced = {name for text in settings.values() for name in switched(text)}
-    flag = reword(f"--data disable={','.join(sorted({*disabled, 'fencing'}))}")
+    flag = option("disable", ",".join(sorted({*disabled, "fencing"})))
     what = "the cluster can fence it, but the inventory has no power=… for it"
     fix = f"Declare it again; is the inventory an old version? To do without it, add: {flag}"
     lost = [one.name for one in run.site.machines if one.name in fenced and not one.power]
