@@ -115,10 +115,11 @@ def as_markdown(results: Results, figures: Sequence[str], pictures: str = "") ->
 
 def _overview(results: Results, pictures: str) -> list[str]:
     missed = sum(bool(missed_aims(fault)) for fault in results.faults)
+    aimed = sum(bool(fault.aims) for fault in results.faults)
     lines = [
         "The longest time without an answer, in seconds; several runs give median / maximum "
         f"(method: docs/project/figures.md). A bold median is above the target: {missed} of "
-        f"{len(results.faults)} faults miss one. This table has them and the main faults.",
+        f"{aimed} faults with a target miss it. This table has them and the main faults.",
         "",
         *_dmz(results.faults),
         *_head("fault", "runs", *HEADLINE, "processor"),

@@ -76,10 +76,11 @@ def test_a_row_without_a_processor_has_that_of_its_file():
 def test_a_wide_table_shows_medians_and_folds_the_rest():
     moves = Fault("load", "load", {"VIP moves": 0}, [{"VIP moves": 1}])
     minor = Fault("minor", "within its target", {"vip": 1}, [{"vip": 0.5}])
-    shown, folded = as_markdown(Results("", {}, [KILLED, moves, minor]), COLUMNS).split("<details>")
+    faults = [KILLED, moves, minor, Fault("free", "without a target", {}, [{"vip": 9}])]
+    shown, folded = as_markdown(Results("", {}, faults), COLUMNS).split("<details>")
     assert (minor.title in shown, minor.title in folded) == (False, True)
     assert "| 3 | 0.70 / 0.80 | - | **2.10 / 2.50** | - | - | - |" in shown
-    assert "2 of 3 faults miss one" in shown
+    assert "2 of 3 faults with a target miss it" in shown
     assert "**1.00** (≤ 0)" in folded
     assert all(f"| {name} |" in folded for name in COLUMNS)
     assert max(line.count("|") for line in folded.splitlines()) <= 10
