@@ -14,7 +14,7 @@ import yaml
 from homelab.artefacts import starter
 from tests.dashboards import has_data, queries
 from tests.e2e.support import messages
-from tests.e2e.support.platform import Platform, install
+from tests.e2e.support.platform import ALONE, Platform, install
 from tests.e2e.support.pyinfra import deploy
 from tests.e2e.support.rig import Rig
 from tests.e2e.support.waiting import Condition, wait_for
@@ -39,7 +39,7 @@ def prometheus(rig: Rig, platform: Platform) -> Iterator[None]:
     inventory = platform.changed("alerts", f", notify={str(options)!r}")
     done = deploy(rig, "alerts", inventory=inventory)
     assert done.returncode == 0, done.output[-3000:]
-    with platform.application("prometheus"):
+    with platform.application(*ALONE):  # so the whole default starter runs
         yield
     done = deploy(rig, "alerts-gone", "--data", "disable=notify", inventory=platform.inventory)
     assert done.returncode == 0, done.output[-3000:]
