@@ -88,7 +88,7 @@ def test_each_application_gets_the_sites_repository(folder: Path) -> None:
     for application in found:
         source = application["spec"]["source"]
         assert (source["repoURL"], source["targetRevision"]) == (URL, "v1")
-        if "helm" in source:  # the suite `vcluster` has the chart that it depends on
+        if "helm" in source:  # the suite `kubevirt` has the chart that it depends on
             assert (folder / source["path"] / "Chart.yaml").is_file()
         else:
             assert "plugin" in source or build(folder / source["path"])

@@ -38,7 +38,7 @@ COMMIT = "git add . && git -c user.name=lab -c user.email=lab@localhost commit -
 @pytest.fixture(scope="module")
 def server(rig):
     if not rig.installed:
-        pytest.skip("needs blank machines and the wheel: ./nox -s e2e -- first-application")
+        pytest.skip("needs blank machines and the wheel: ./nox -s release -- first-application")
     with in_network(OUTSIDE):
         tar = git_server.image()
     with git_server.serving(tar, str(plan.GATEWAY)) as server:

@@ -1,6 +1,6 @@
 """Argo CD with the starter's folders whose programs the lab can't build.
 
-Their pods do not start. The suites `rook-lab`, `kubevirt` and `vcluster` run the programs.
+Their pods do not start. The suites `rook-lab` and `kubevirt` run the programs.
 """
 
 import json

@@ -2,7 +2,7 @@
 
 (nothing)         the suite `quick`
 NAME…             these suites; each records its result in docs/results/suites/
---all             every suite, with five runs of each fault
+--all             every suite, with five runs of each fault; `./nox -s release` has further tests
 --list            the names, each with its last result
 --stale           the void records, each with the change that voids it; exit code 1 if any
 OPTION… [FILE…]   pytest on tests/e2e or on these files: CONTRIBUTING.md
@@ -47,13 +47,14 @@ def main(words: Sequence[str]) -> int:
         words = [*words[1:], words[0]]
     names = list(takewhile(re.compile(r"\w[\w-]*").fullmatch, words))
     options = list(words[len(names) :])
-    names = [*dict.fromkeys(new for name in names for new in MERGED.get(name, (name,)))]
     for name in names:
-        if name not in SUITES:
-            like = "".join(f" Is it {one}?" for one in difflib.get_close_matches(name, SUITES, 1))
+        if name not in (known := [*SUITES, *MERGED]):
+            like = "".join(f" Is it {one}?" for one in difflib.get_close_matches(name, known, 1))
             print(f"no suite {name!r}.{like} See: ./nox -s e2e -- --list", file=sys.stderr)
             return 2
-    suites = [SUITES[name] for name in names]
+    named = SUITES | {part.name: part for part in PARTS.values()}
+    present = dict.fromkeys(new for name in names for new in MERGED.get(name, (name,)))
+    suites = [named[name] for name in present]
     match options:
         case ["--help" | "-h"]:
             print(__doc__)

@@ -9,7 +9,18 @@ from __future__ import annotations
 from dataclasses import replace
 
 from homelab_tools.probe.results import MAIN
-from tests.suites.table import _SAMPLE, CILIUM, LONG, SUITES, Suite, _cluster, _drifts, _faults
+from tests.suites.table import (
+    _SAMPLE,
+    CILIUM,
+    LONG,
+    SUITES,
+    Suite,
+    _cluster,
+    _drifts,
+    _faults,
+    _tests,
+    _vm,
+)
 
 
 def _lab(name: str, about: str, *tests: str, options: tuple[str, ...] = LONG) -> Suite:
@@ -44,8 +55,10 @@ _ALL = (
          "f_conformance::the_labs_command_passes[parallel]"),
     _lab("conformance-serial", "those that need the cluster alone",
          "f_conformance::the_labs_command_passes[serial]"),
-    SUITES["first-application"],
-    replace(SUITES["bond-trials"], name="bond"),
+    Suite("first-application", "docs/start/install.md, with a Git server that demands the key",
+          _tests("e2e", ["e_first_application"]), (*LONG, CILIUM, "--wheel"),
+          {"HOMELAB_CONTROL_PLANES": "1", "HOMELAB_WORKERS": "1"}, ("curl",)),
+    _vm("bond", "network changes that are confirmed or rolled back", "1_trial"),
     SUITES["metal"],
 )  # fmt: skip
 # Otherwise each change of the deploy would void all parts.

@@ -29,7 +29,7 @@ from homelab_tools.lab.__main__ import parser as lab_parser
 from homelab_tools.lab.debian import NEEDED
 from homelab_tools.lab.paths import REPO
 from homelab_tools.lab.vms import lifecycle as vms
-from tests.suites.table import SUITES
+from tests.suites.table import MERGED, SUITES
 from tests.unit.docs_pages import CODE, PAGES, fences, inline, prose
 
 # The name of a settings group in the documentation, and its class.
@@ -149,7 +149,7 @@ def check_nox(arguments: list[str]) -> None:
         check_files([word for word in given if word.startswith("tests/")])
         suite = "vms" if "bonds" in arguments else "e2e"
         sources = (f"tests/{suite}/conftest.py", "tests/e2e/support/options.py")
-        assert {*takewhile(re.compile(r"[a-z][\w-]*").fullmatch, given)} <= {*SUITES}
+        assert {*takewhile(re.compile(r"[a-z][\w-]*").fullmatch, given)} <= {*SUITES, *MERGED}
         known = {"-k", "--list", "--stale"}.union(
             *(added_arguments(REPO / source) for source in sources)
         )

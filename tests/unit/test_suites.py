@@ -32,12 +32,14 @@ def names(entry, test):
 @pytest.mark.parametrize("folder", FOLDERS)
 def test_the_suites_name_every_test_and_nothing_else(folder):
     path = f"tests/{folder}"
-    entries = {(entry, "--all" in suite.options) for suite in (*SUITES.values(), *PARTS.values())
+    has_long = folder in ("e2e", "vms", "installed")  # only these know the option
+    entries = {(entry, has_long and "--all" in suite.options)
+               for suite in (*SUITES.values(), *PARTS.values())
                for entry in suite.tests if names(path, entry)}  # fmt: skip
     if entries == {(path, False)}:
         return  # one suite runs the whole folder
     short = collect(path)
-    every = {*short} if folder == "metal" else collect(path, "--all")  # it has no long tests
+    every = collect(path, "--all") if has_long else {*short}
     if folder == "e2e":
         every |= collect(path, "--all", "--provider=libvirt")
     runs = {
@@ -145,7 +147,20 @@ def test_a_mistyped_name_runs_nothing(capsys):
 def test_the_names_of_merged_suites_run_each_successor_once(monkeypatch):
     ran = []
     monkeypatch.setattr(command, "run_all", lambda runs, folder: ran.extend(runs))
-    command.main([*MERGED, "-x"])
-    expected = ("faults", "drift-cluster", "drift-nodes", "patch", "flapping")
-    expected += ("managers-12", "managers-13")
-    assert ran == [(SUITES[name], ["-x"]) for name in expected]
+    command.main(["patch", "updates", "members", "kills", "outage", "-x"])
+    assert ran == [(one, ["-x"]) for one in (PARTS["patches"], SUITES["members"], PARTS["outage"])]
+
+
+def test_no_former_name_hides_a_suite_or_leads_to_none():
+    assert MERGED.keys() & SUITES.keys() == set()
+    assert command.main([*MERGED, "--list"]) == 0
+
+
+@pytest.mark.parametrize("release", ["3d8a122b", "30a72dd1"])
+def test_each_suite_that_a_release_has_recorded_can_be_named(release):
+    listed = results.git(REPO, "ls-tree", "--name-only", f"{release}:docs/results/suites")
+    if listed is None:
+        pytest.skip(f"needs the commit {release}: git fetch --unshallow")
+    former = [file.removesuffix(".json") for file in listed.split() if "release-" not in file]
+    assert len(former) > 50
+    assert command.main([*former, "--list"]) == 0

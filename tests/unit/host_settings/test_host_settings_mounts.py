@@ -1,6 +1,6 @@
 """The program that mounts, with real files and a model of mount, umount and lsblk.
 
-The suite `mounts` runs it with the real commands.
+The suite `nas` runs it with the real commands.
 """
 
 from pathlib import Path
