@@ -11,6 +11,7 @@ import time
 from collections.abc import Sequence
 from datetime import UTC, datetime
 from pathlib import Path
+from unittest import SkipTest
 
 from bench.errors import BenchError
 from bench.figures import Figures, load
@@ -20,6 +21,7 @@ from homelab_tools.lab.containers import Containers
 from homelab_tools.lab.create_containers import bring_up
 from homelab_tools.lab.deploy import CLUSTER, INVENTORY, environment, pyinfra, timings
 from homelab_tools.lab.paths import REPO
+from tests import releases
 
 NAME = "bench"
 BEFORE_RECORD = "30a72dd1"  # 0.4.0
@@ -149,11 +151,11 @@ def measure_drift(lab: Lab) -> Figures:
 def measure_drift_pairs(lab: Lab, repeats: int) -> dict[str, list[Figures]]:
     """Measure drift and that of a release without the configuration record, in turns."""
     runs: dict[str, list[Figures]] = {name: [] for name in DRIFTS}
-    with tempfile.TemporaryDirectory() as old:
-        archive = subprocess.run(["git", "archive", BEFORE_RECORD], cwd=REPO, capture_output=True)
-        if archive.returncode:
-            raise BenchError(f"this clone lacks the commit {BEFORE_RECORD}: git fetch --unshallow")
-        subprocess.run(["tar", "-x", "-C", old], input=archive.stdout, check=True)
+    with tempfile.TemporaryDirectory() as folder:
+        try:
+            old = str(releases.unpack(BEFORE_RECORD, Path(folder, "code")))
+        except SkipTest as error:
+            raise BenchError(str(error)) from None
         # It finds the newer files, and ends with 2.
         script = 'cd "$0"; "$@"; [ $? = 2 ]'
         drift = [sys.executable, "-m", "homelab_tools.drift", INVENTORY]

@@ -2,8 +2,7 @@
 
 import subprocess
 from pathlib import Path
-
-import pytest
+from unittest import SkipTest  # pytest knows it, and bench has no pytest
 
 REPO = Path(__file__).resolve().parents[1]
 
@@ -12,7 +11,7 @@ def unpack(commit: str, folder: Path) -> Path:
     """Skips the test in a clone without that commit."""
     archive = subprocess.run(["git", "archive", commit], cwd=REPO, capture_output=True)
     if archive.returncode:
-        pytest.skip(f"needs the commit {commit}: git fetch --unshallow")
+        raise SkipTest(f"needs the commit {commit}: git fetch --unshallow")
     folder.mkdir(parents=True)
     subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
     return folder
