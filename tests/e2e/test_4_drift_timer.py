@@ -186,8 +186,8 @@ def test_a_run_with_findings_is_a_success_and_is_logged(rig: Rig, worker: str) -
         rig.root(edited.machine, f"set -e\n{edited.heal}")
     (finding,) = others(reports(rig, worker)[-1])
     assert (finding["id"], finding["status"]) == (edited.finding, "new")
-    (message,) = messages.received(rig, worker)
-    assert message.startswith(f"{rig.site.name}: 1 not as declared")
+    (message,) = messages.received(rig, worker)  # the two changes alone have sent none
+    assert message.startswith(f"{rig.site.name}: 3 not as declared (1 medium, 2 low)")
 
 
 def test_the_service_can_access_only_what_it_needs(rig: Rig, worker: str) -> None:
