@@ -1,17 +1,17 @@
-"""``python -m homelab_tools.order ROLE [DEPLOY]``: print a role's steps in order, with their files.
+"""``python -m homelab_tools.order ROLE``: print a role's steps in order, with their files.
 
 It reads the deploy's list of phases, and no machine. `homelab plan` shows what one run would do.
 """
 
 from __future__ import annotations
 
-import argparse
 import inspect
+import sys
 from collections.abc import Iterator, Sequence
-from importlib import import_module
 from pathlib import Path
 from typing import Any
 
+from deploys.cluster import PHASES
 from homelab.shell import ROOT
 from operations import targets
 from operations.phase import Phase
@@ -37,15 +37,12 @@ def lines(phases: Sequence[Phase[Any]], role: str) -> Iterator[str]:
             yield f"{title:22}{file}: {steps.__name__}" + f" ({', '.join(notes)})" * bool(notes)
 
 
-def main(arguments: Sequence[str] | None = None) -> None:
-    parser = argparse.ArgumentParser("python -m homelab_tools.order", description=__doc__)
-    parser.add_argument("role", choices=("control_plane", "worker", "balancer"))
-    parser.add_argument(
-        "deploy", nargs="?", default="cluster", choices=("cluster", "network", "patch")
-    )
-    given = parser.parse_args(arguments)
-    print("\n".join(lines(import_module(f"deploys.{given.deploy}").PHASES, given.role)))
+def main(arguments: Sequence[str]) -> None:
+    """A tool for contributors, and so no command of `homelab`."""
+    if len(arguments) != 1 or arguments[0] not in ("control_plane", "worker", "balancer"):
+        raise SystemExit("usage: python -m homelab_tools.order control_plane|worker|balancer")
+    print("\n".join(lines(PHASES, arguments[0])))
 
 
 if __name__ == "__main__":
-    main()
+    main(sys.argv[1:])

@@ -237,7 +237,7 @@ class Home:
         )
         with patch.multiple(leave, host=SimpleNamespace(data=data), inventory=inventory):
             try:
-                leave._make_plan(run)
+                leave.make_plan(run)
             except DeployError as error:
                 return str(error)
         return ""
