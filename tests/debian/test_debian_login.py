@@ -19,6 +19,7 @@ JUMP = """Host *door* ::1
 Host 10.9.0.*
 """
 IS_ON = """import sys; from homelab.site import load_site; from homelab_tools.wake import is_on
+import os; os.environ["TMPDIR"] = os.environ["HOME"]  # the sandbox's /tmp is read-only
 print(*map(is_on, load_site(sys.argv[1]).machines))"""
 CONFIGS = {
     "no proxy": KEY + "Host 10.9.0.*\n ProxyJump none\nHost *\n ProxyJump door.invalid\n",
@@ -66,7 +67,8 @@ def test_ssh_config(controller, machine, name):
             f"nft 'table ip t {{ chain c {{ type filter hook output priority 0; {rule}; }}; }}'"
         )
     assert_deploys(controller)
-    assert controller.python("-c", IS_ON, controller.inventory).out.split() == ["True"]
+    said = controller.python("-c", IS_ON, controller.inventory)
+    assert said.out.split() == ["True"], said.err
 
 
 def test_an_old_dsa_key_is_skipped(controller, machine):
