@@ -9,7 +9,7 @@ from pathlib import Path
 from deploys.fencing.programs.settings import Settings
 from deploys.fencing.programs.switch import AGENTS, agent_package
 from deploys.notify.documents import RECEIVER
-from homelab import shell
+from homelab import paths, shell
 from homelab.documents.document import Document, Layer
 from homelab.documents.job import UNITS
 from homelab.documents.text import enable_unit, header, unit
@@ -18,7 +18,7 @@ from homelab.site.model import Machine, Site
 from operations import lock
 
 LAYER, SERVICE = "fencing", "homelab-fencing.service"
-COMMANDS = "/usr/local/lib/homelab"
+COMMANDS = paths.COMMANDS
 PROGRAM, NOTIFY = f"{COMMANDS}/fencing", f"{COMMANDS}/fencing-notify"
 PACKAGE = f"{COMMANDS}/homelab_fencing"
 PASSWORDS = "/etc/kubernetes/homelab/fencing-passwords.json"  # a reset deletes its folder

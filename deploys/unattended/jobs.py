@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import timedelta
 
+from homelab import paths
 from homelab.documents.job import Job
 from homelab.site import derived
 from homelab.site.model import Machine, Site
@@ -11,7 +12,7 @@ from homelab.site.weekly import read_weekly
 from operations.lock import HOLDER
 
 UPDATES, TURNS = "homelab-updates", "homelab-updates-turns"
-COMMANDS = "/usr/local/lib/homelab"
+COMMANDS = paths.COMMANDS
 FOLDER = "/etc/kubernetes/homelab/updates"  # a reset deletes it, and so stops the updates
 HEADER = f"{FOLDER}/authorization"
 

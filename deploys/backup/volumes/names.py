@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from deploys.backup.programs.ceph_files import COMMAND, PREFIX
+from homelab import paths
 from homelab.documents import job
 
 NAME = "homelab-volumes"
 FOLDER = "/etc/kubernetes/homelab/volumes"
-COMMANDS = "/usr/local/lib/homelab"
+COMMANDS = paths.COMMANDS
 RESTIC = f"{COMMANDS}/restic-volumes"  # restic with this repository and its password
 PROGRAM = f"{COMMANDS}/volumes"
 VOLUMES = "/var/lib/local-path"  # of the StorageClass in platform/storage
