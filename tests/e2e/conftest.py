@@ -207,11 +207,21 @@ def cluster(rig: Rig) -> Iterator[Cluster]:
         yield cluster
 
 
+def results_folder(config: pytest.Config) -> Path:
+    return REPO / ("docs/results" if config.getoption("--all") else "docs/results/latest")
+
+
+@pytest.fixture(scope="module")
+def targets(request: pytest.FixtureRequest, rig: Rig) -> Report:
+    """Collects the figures of a test file that have a target, and no table of their own."""
+    subject = request.path.stem.split("_", 2)[2].replace("_", "-")
+    return Report(rig, results_folder(request.config), f"targets-{subject}", f"Targets: {subject}")
+
+
 @pytest.fixture(scope="session")
 def report(request: pytest.FixtureRequest, rig: Rig) -> Report:
     """Collects the results. It writes them after each test, so that an aborted run keeps them."""
-    everything = request.config.getoption("--all")
-    folder = REPO / "docs/results" if everything else REPO / "docs/results/latest"
+    folder = results_folder(request.config)
     if on_vms(request.config):
         return Report(rig, folder, "faults-vms", "Faults of VMs and what a client saw of them")
     if (cni := rig.site.kubernetes.cni) != "cilium":

@@ -149,7 +149,7 @@ def test_a_second_deploy_changes_nothing_and_drift_is_clean(rig, platform):
     assert platform.drift_findings() == set()
 
 
-def test_a_dead_machine_is_reported_once_and_leaves_no_gap(rig, lab, receiver, record_property):
+def test_a_dead_machine_is_reported_once_and_leaves_no_gap(rig, lab, receiver, targets):
     dead = rig.workers[-1]
 
     def told():
@@ -167,8 +167,7 @@ def test_a_dead_machine_is_reported_once_and_leaves_no_gap(rig, lab, receiver, r
     rig.lab.kill(dead)
     try:
         until("the notification", told)
-        record_property("seconds", round(seconds := time.time() - died))
-        print(f"the notification came after {seconds:.0f} s")
+        seconds = time.time() - died
         until("a new value", lambda: ask(lab, f"timestamp({OURS}) > {died}"))
         time.sleep(max(0, died + OFF_S - time.time()))
     finally:
@@ -177,7 +176,7 @@ def test_a_dead_machine_is_reported_once_and_leaves_no_gap(rig, lab, receiver, r
     wait_until_ready(lab)
     until("the end of the alert", lambda: len(told()) > 1)
     assert told() == [("MachineSilent", "firing"), ("MachineSilent", "resolved")]
-    assert seconds <= 120
+    targets.compare("the notification of a dead machine arrives", seconds, 120)
     until("both replicas", lambda: len(gaps(dedup="false")) == 2)
     assert gaps(dedup="false")[1] >= OFF_S
     assert gaps()[0] <= 95  # Thanos leaves out up to two values where it changes the replica

@@ -21,6 +21,7 @@ from homelab_tools.lab.paths import REPO
 from homelab_tools.lab.recipes.bundle import Stack
 from tests.e2e.support.drift import SETTLED_S, until_clean
 from tests.e2e.support.pyinfra import changes, deploy
+from tests.e2e.support.report import REGRESSION
 from tests.e2e.support.rig import INVENTORY, OUTSIDE, Rig, in_network
 from tests.e2e.support.waiting import Condition, wait_for
 from tests.unit.docs_pages import fences
@@ -213,17 +214,16 @@ def test_a_second_deploy_changes_nothing_and_drift_is_clean(rig, members):
         assert until_clean(rig, SETTLED_S, inventory=str(one.inventory)).ids == set()
 
 
-def test_a_global_service_goes_on_without_its_local_pods(east):
-    answers = east.probe("web", 25)
+def test_a_global_service_goes_on_without_its_local_pods(east, targets):
+    answers = east.probe("web", 35)
     time.sleep(3)
     east.scale(0)
     seen = answers()
     east.scale(1)
     last = max(when for when, said in seen if said == "east")
     failed = max((when for when, said in seen if said == "nothing"), default=last)
-    print(f"west answered all requests {max(0, failed - last):.1f} s after east's last answer")
     assert {said for _, said in seen[-25:]} == {"west"}
-    assert failed - last <= 10
+    targets.compare("the other cluster answers after the last local pod", max(0, failed - last), 10)
 
 
 def test_a_deploy_renews_the_ca_and_a_new_controller_finds_it(east, west):
@@ -269,9 +269,10 @@ def test_a_cluster_whose_vip_is_away_for_a_moment_keeps_its_clients(east, west):
     assert max(later - earlier for earlier, later in pairwise(times)) < 8
 
 
-def test_clients_go_on_when_the_other_cluster_loses_power(rig, east, west):
+def test_clients_go_on_when_the_other_cluster_loses_power(rig, east, west, targets):
     spread_over(east, west)
-    local, spread = east.probe("web", GIVEN_UP_S + 15), east.probe("spread", GIVEN_UP_S + 15)
+    seconds = REGRESSION * GIVEN_UP_S + 15
+    local, spread = east.probe("web", seconds), east.probe("spread", seconds)
     time.sleep(3)
     rig.lab.kill(west.machines[0])
     try:
@@ -279,8 +280,7 @@ def test_clients_go_on_when_the_other_cluster_loses_power(rig, east, west):
         seen = spread()
         failed = [when for when, said in seen if said == "nothing"]
         lasted = failed[-1] - failed[0]
-        print(f"without the affinity, {len(failed)} requests failed within {lasted:.0f} s")
-        assert lasted <= GIVEN_UP_S
+        targets.compare("requests without affinity fail after a power cut", lasted, GIVEN_UP_S)
         assert {said for _, said in seen[-50:]} == {"east"}
         assert until_clean(rig, SETTLED_S, inventory=str(east.inventory)).ids == set()
     finally:

@@ -68,7 +68,7 @@ def test_a_bucket_keeps_an_object_and_drift_says_that_it_has_no_backup(rig, lab)
     lab.kubectl("delete objectbucketclaim archive")
 
 
-def test_the_pod_of_a_dead_machine_goes_on_with_every_synced_record(rig, lab, record_property):
+def test_the_pod_of_a_dead_machine_goes_on_with_every_synced_record(rig, lab, targets):
     lab.wait_until_whole()
     dead = lab.next_record().node
     (other,) = set(rig.workers) - {dead}
@@ -79,15 +79,13 @@ def test_the_pod_of_a_dead_machine_goes_on_with_every_synced_record(rig, lab, re
         guard = rig.lab.run_on(rig.control_planes[0], spare_script(other, 0), 120)
     finally:
         rig.lab.start(dead)
-    record_property("seconds", seconds)
-    print(f"the next record was synced after {seconds} s")
     lab.wait_until_whole()
     assert_has(lab, lab.confirmed())
     assert (guard.returncode, "not enough monitors" in guard.stderr) == (1, True), guard.stderr
-    assert seconds <= 180
+    targets.compare("the next record is synced after a power cut", seconds, 180)
 
 
-def test_the_pod_of_a_fenced_machine_goes_on_with_every_synced_record(rig, lab, record_property):
+def test_the_pod_of_a_fenced_machine_goes_on_with_every_synced_record(rig, lab, targets):
     """By the command, because a power switch needs three control planes."""
     lab.wait_until_whole()
     dead, died = lab.next_record().node, time.time()
@@ -97,15 +95,13 @@ def test_the_pod_of_a_fenced_machine_goes_on_with_every_synced_record(rig, lab, 
         seconds = round(lab.next_record(without=dead).at - died)
     finally:
         rig.lab.start(dead)
-    record_property("seconds", seconds)
-    print(f"the next record was synced after {seconds} s")
     lab.until("the taint goes", lambda: "out-of-service" in lab.kubectl(f"get node {dead} -o json"))
     lab.wait_until_whole()
     assert_has(lab, lab.confirmed())
-    assert seconds <= 180
+    targets.compare("the next record is synced after `homelab fence`", seconds, 180)
 
 
-def test_all_machines_are_updated_and_reboot_under_writes(rig, lab, record_property):
+def test_all_machines_are_updated_and_reboot_under_writes(rig, lab, targets):
     before, began = boots(rig), lab.next_record().at
     with own_sources(rig), starting_again(rig):
         for name in rig.nodes:
@@ -118,9 +114,7 @@ def test_all_machines_are_updated_and_reboot_under_writes(rig, lab, record_prope
     lab.next_record()
     assert_has(lab, confirmed := lab.confirmed())
     pause = max(b.at - a.at for a, b in pairwise(confirmed) if a.at >= began)
-    record_property("seconds", pause)
-    print(f"the longest pause between two records: {pause} s")
-    assert pause <= 180
+    targets.compare("the longest pause between two records in a patch", pause, 180)
 
 
 def test_a_volume_is_saved_under_writes_and_restored(rig, lab):

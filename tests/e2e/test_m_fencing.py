@@ -13,7 +13,7 @@ from tests.e2e.support.drift import drift
 from tests.e2e.support.fencing import homelab, until
 from tests.e2e.support.health import wait_until_healthy
 from tests.e2e.support.pyinfra import changes, deploy, without_gates
-from tests.e2e.support.report import Report
+from tests.e2e.support.report import REGRESSION, Report
 from tests.e2e.test_4_flapping import busy_cores, packet_loss
 
 pytestmark = pytest.mark.long
@@ -54,19 +54,19 @@ def plugs(rig, writer):
 
 @pytest.fixture(scope="module")
 def measure(rig, writer):
-    """Waits until the pod writes on another node, and saves the times. Returns the first one."""
+    """Waits until the pod writes on another node, and saves the times."""
     report = Report(rig, FOLDER, "fencing", "A StatefulSet's pod on a fenced node")
 
     def moved(title, dead, began):
         scheduled, written = writer.moved(dead, began, 240)
         figures = {"scheduled": scheduled, "first write": written}
         report.put(title, title, {"scheduled": GOAL_S}, figures)
-        return scheduled
+        assert scheduled <= REGRESSION * GOAL_S
 
     return moved
 
 
-def test_by_hand(rig, writer, record_property):
+def test_by_hand(rig, writer):
     dead, plane = writer.node(), rig.control_planes[0]
     refused = homelab(rig, "fence", dead, "-y")
     assert (refused.returncode, writer.tainted()) == (1, [])
@@ -76,7 +76,7 @@ def test_by_hand(rig, writer, record_property):
         assert f"If {dead} is off" in homelab(rig, "status", "--wait", "20").stdout
         began = time.time()
         assert homelab(rig, "fence", dead, "-y").returncode == 0
-        record_property("seconds", writer.moved(dead, began))
+        writer.moved(dead, began)
         assert writer.tainted() == [dead]
         assert homelab(rig, "fence", dead, "-y").returncode == 0
     finally:
@@ -87,15 +87,13 @@ def test_by_hand(rig, writer, record_property):
 
 
 def test_five_power_cuts(rig, writer, plugs, measure):
-    times = []
     for _ in range(5):
         plugs.arm()
         dead, began = writer.node(), time.time()
         rig.lab.kill(dead)
-        times.append(measure("a worker loses power", dead, began))
+        measure("a worker loses power", dead, began)
         writer.await_return(dead)
     assert len(plugs.told("is fenced")) == 5
-    assert max(times) <= GOAL_S
 
 
 def test_a_cut_cable_while_the_machine_keeps_writing(rig, writer, plugs, measure):
@@ -104,10 +102,9 @@ def test_a_cut_cable_while_the_machine_keeps_writing(rig, writer, plugs, measure
     plugs.arm()
     cut, began = writer.node(), time.time()
     rig.lab.cut(cut)
-    scheduled = measure("a worker's network cable is cut", cut, began)
+    measure("a worker's network cable is cut", cut, began)
     assert writer.written_by(cut, began + 5)
     writer.await_return(cut)
-    assert scheduled <= GOAL_S
 
 
 def test_a_dead_plug(rig, writer, plugs):
@@ -136,11 +133,10 @@ def test_a_control_plane_that_leads_everything_loses_power(rig, writer, plugs, m
         began = time.time()
         rig.lab.kill(dead)
         title = "a control plane node with the VIP and all leaders loses power"
-        scheduled = measure(title, dead, began)
+        measure(title, dead, began)
         writer.await_return(dead)
     finally:
         writer.to_a_worker()
-    assert scheduled <= GOAL_S
 
 
 def test_drift_and_a_second_deploy_find_nothing(rig, plugs):

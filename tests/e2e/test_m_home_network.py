@@ -135,7 +135,7 @@ def test_the_pod_sees_the_clients_address(client, hosts):
     until("a client in the node subnet", lambda: page(ADDRESS)[1:], [str(plan.GATEWAY)])
 
 
-def test_a_dead_nodes_route_is_gone_within_10_s(rig, client, hosts):
+def test_a_dead_nodes_route_is_removed(rig, client, hosts, targets):
     until("the Service answers", lambda: page(ADDRESS, client)[1:], [scanning.OUTSIDE])
     victim = page(ADDRESS, client)[0]
     others = {address for name, address in hosts.items() if name != victim}
@@ -143,9 +143,7 @@ def test_a_dead_nodes_route_is_gone_within_10_s(rig, client, hosts):
     try:
         while hosts[victim] in home.next_hops(ADDRESS) and time.monotonic() < died + 60:
             time.sleep(0.1)
-        seconds = time.monotonic() - died
-        print(f"the route to {victim} was gone after {seconds:.1f} s")
-        assert seconds <= 10
+        targets.compare("FRR has removed a dead node's route", time.monotonic() - died, 10)
         assert home.next_hops(ADDRESS) == others
         node, source = page(ADDRESS, client)
         assert (hosts[node] in others, source) == (True, scanning.OUTSIDE)

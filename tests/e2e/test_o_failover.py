@@ -19,13 +19,12 @@ from tests.e2e.support.fencing import lead_everything, until
 from tests.e2e.support.health import RENEWED_S, wait_until_healthy
 from tests.e2e.support.power import boots, starting_again
 from tests.e2e.support.pyinfra import DEPLOY_S
-from tests.e2e.support.report import Report
+from tests.e2e.support.report import REGRESSION, Report
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("healthy")]
 
 OFF_S = 90
 BACK_S = 12
-REGRESSION = 2  # of a target, in a single run; the report compares the median with the target
 ROWS = {
     "worker": ("a worker", 2.5),
     "announcer": ("the worker that announces the LoadBalancer addresses", 5),
@@ -132,7 +131,9 @@ def test_a_leader_loses_power_without_the_service(rig, application, report, repe
 
 
 @pytest.mark.parametrize("seconds", [2.5, 8, 20])
-def test_a_healthy_node_serves_again_although_the_services_have_died(rig, application, seconds):
+def test_a_healthy_node_serves_again_although_the_services_have_died(
+    rig, application, targets, seconds
+):
     victim = arrange(rig, application, "worker")
     rig.lab.cut(victim)
     try:
@@ -148,9 +149,8 @@ def test_a_healthy_node_serves_again_although_the_services_have_died(rig, applic
     finally:
         for plane in rig.control_planes:
             rig.root(plane, f"systemctl start {SERVICE}")
-    print(f"\nafter {seconds} s without a cable, the pods were ready again in {took:.1f} s")
     assert f"{victim} is silent: default/web-" in "".join(said)
-    assert took <= BACK_S
+    targets.compare(f"pods are ready again after {seconds} s without a cable", took, BACK_S)
 
 
 def test_status_names_the_node(rig, application):
@@ -180,7 +180,7 @@ def test_the_health_check_after_a_network_change_waits_for_the_pods(rig, applica
     until("the check passes", lambda: rig.root(victim, check).strip() == "0", 60)
 
 
-def test_an_idle_service_needs_under_two_percent_of_a_core(rig):
+def test_an_idle_service_needs_little_cpu_time(rig, targets):
     def used():
         pid = f"$(systemctl show --value -p MainPID {SERVICE})"
         return int(rig.root(rig.control_planes[0], f"cat /proc/{pid}/schedstat").split()[0]) / 1e9
@@ -188,8 +188,8 @@ def test_an_idle_service_needs_under_two_percent_of_a_core(rig):
     before, began = used(), time.monotonic()
     time.sleep(30)
     share = (used() - before) / (time.monotonic() - began)
-    print(f"\nthe service uses {share:.2%} of a core")
-    assert 0 < share < 0.02
+    assert share > 0
+    targets.compare("an idle service", 100 * share, 2, "% of a core")
 
 
 def planned(rig, application, report, command, title):

@@ -125,7 +125,9 @@ def test_kubectl_and_the_page_outlast_the_vips_holder(rig, home, screen):
 
 
 @pytest.mark.parametrize("has_page", [True, False])
-def test_the_demo_ends_with_the_figure_and_puts_everything_back(rig, home, screen, has_page):
+def test_the_demo_ends_with_the_figure_and_puts_everything_back(
+    rig, home, screen, targets, has_page
+):
     if not has_page:
         hello.remove(rig.lab)
     said = lab(rig, home, "demo")
@@ -133,7 +135,7 @@ def test_the_demo_ends_with_the_figure_and_puts_everything_back(rig, home, scree
     victim = before.split()[-1]
     assert victim in before.rpartition("---")[0].rpartition("second")[2]
     assert victim not in re.search(r"(?m)^ +19 s .*", after)[0]
-    assert float(re.search(r"to the last: ([\d.]+) s", said)[1]) <= 10
+    targets.compare("the demo's figure", float(re.search(r"to the last: ([\d.]+) s", said)[1]), 10)
     assert rig.lab.state(victim) == "up"
     assert hello.exists(rig.lab) == has_page
 

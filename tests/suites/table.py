@@ -161,7 +161,7 @@ _ALL = (
               "the_gateway_ends_its_connections_to_a_dead_pod",
               "a_healthy_node_serves_again_although_the_services_have_died",
               "the_health_check_after_a_network_change_waits_for_the_pods",
-              "status_names_the_node", "an_idle_service_needs_under_two_percent_of_a_core",
+              "status_names_the_node", "an_idle_service_needs_little_cpu_time",
               "a_worker_loses_power", "a_worker_loses_power_without_the_service"),
     _failover("failover-three", "the same with three machines; a patch and an upgrade",
               "a_leader_loses_power", "a_leader_loses_power_without_the_service",

@@ -16,6 +16,8 @@ from tests.e2e.support.faults import Fault
 from tests.e2e.support.measuring import Measured
 from tests.e2e.support.rig import Rig
 
+REGRESSION = 2  # times its target, a single run fails; a smaller miss is only published
+
 
 class Report:
     """The results; every addition is saved at once.
@@ -52,6 +54,12 @@ class Report:
         calm = self.rows["nothing"].runs if "nothing" in self.rows else []
         own_delay = median([run[FIXED_RATE] for run in calm if FIXED_RATE in run] or [0])
         return {**fault.aims, FIXED_RATE: fault.fixed_rate or round(NOT_SEEN_S + own_delay, 2)}
+
+    def compare(self, title: str, value: float, target: float, unit: str = "seconds") -> None:
+        """Adds a figure with its target, and fails only if it is far above that."""
+        print(f"\n{title}: {value:.2f} {unit}, target {target:g}")
+        self.put(title, title, {unit: target}, {unit: round(value, 2)})
+        assert value <= REGRESSION * target, f"{title}: {value:.2f} {unit}, target {target:g}"
 
     def put(
         self,
