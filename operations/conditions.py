@@ -297,10 +297,12 @@ def static_pods(site: Site) -> list[Condition]:
     ]
 
 
+# A kubelet misses the deletion of a request that it does not watch yet, so that waits a moment.
 DELETE_REFUSED = (
     f"{KUBECTL} get csr --field-selector=spec.signerName=kubernetes.io/kubelet-serving -o "
     """go-template='{{range .items}}{{if not .status.conditions}}{{println .metadata.name}}"""
-    f"{{{{end}}}}{{{{end}}}}' | xargs -r -d '\\n' {KUBECTL} delete csr --"
+    f"{{{{end}}}}{{{{end}}}}' | xargs -r -d '\\n' sh -c 'sleep 5; exec \"$@\"' sh "
+    f"{KUBECTL} delete csr --ignore-not-found --"
 )
 
 
