@@ -38,14 +38,6 @@ def first_sync(lab):
     return lab.last_sync()
 
 
-def assert_has(lab, confirmed):
-    """The volume has these records, and no number is missing or there twice."""
-    rows = [line.split() for line in lab.in_writer("cat /data/records").splitlines()]
-    assert [int(number) for number, _ in rows] == list(range(1, len(rows) + 1))
-    assert len({one.number for one in confirmed}) == len(confirmed) > 0
-    assert [one for one in confirmed if [str(one.number), one.node] not in rows] == []
-
-
 def test_a_bucket_keeps_an_object_and_drift_says_that_it_has_no_backup(rig, lab):
     (claims,) = (
         one.text for one in fences(REPO / "docs/applications/storage.md") if one.info == "yaml"
@@ -80,7 +72,7 @@ def test_the_pod_of_a_dead_machine_goes_on_with_every_synced_record(rig, lab, ta
     finally:
         rig.lab.start(dead)
     lab.wait_until_whole()
-    assert_has(lab, lab.confirmed())
+    lab.assert_has(lab.confirmed())
     assert (guard.returncode, "not enough monitors" in guard.stderr) == (1, True), guard.stderr
     targets.compare("the next record is synced after a power cut", seconds, 180)
 
@@ -97,7 +89,7 @@ def test_the_pod_of_a_fenced_machine_goes_on_with_every_synced_record(rig, lab, 
         rig.lab.start(dead)
     lab.until("the taint goes", lambda: "out-of-service" in lab.kubectl(f"get node {dead} -o json"))
     lab.wait_until_whole()
-    assert_has(lab, lab.confirmed())
+    lab.assert_has(lab.confirmed())
     targets.compare("the next record is synced after `homelab fence`", seconds, 180)
 
 
@@ -112,7 +104,7 @@ def test_all_machines_are_updated_and_reboot_under_writes(rig, lab, targets):
     assert cordoned(rig) == set()
     lab.wait_until_whole()
     lab.next_record()
-    assert_has(lab, confirmed := lab.confirmed())
+    lab.assert_has(confirmed := lab.confirmed())
     pause = max(b.at - a.at for a, b in pairwise(confirmed) if a.at >= began)
     targets.compare("the longest pause between two records in a patch", pause, 180)
 
@@ -132,7 +124,7 @@ def test_a_volume_is_saved_under_writes_and_restored(rig, lab):
     lab.in_writer("cd /data; rm mood link records; echo today >later")
     assert "OVERWRITES" in lab.run("restore_volumes", "namespace=records")
     lab.next_record()
-    assert_has(lab, confirmed)
+    lab.assert_has(confirmed)
     found = lab.in_writer("cd /data; ls; cat mood; stat -c %u:%g mood; readlink link")
     assert found.split() == ["link", "mood", "records", "yesterday", "7:8", "/etc"]
     replaced = "/usr/local/lib/homelab/restic-volumes ls --tag replaced/records/data latest"

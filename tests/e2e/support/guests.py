@@ -35,6 +35,7 @@ class Guest:
         self.machine, self.name, self.address = machine, machine.name, machine.address
         self.tap, self.mac = machine.taps[0], machine.leg_macs[0]
         self.login, self.plain_network = (f"vagrant@{self.address}",), ONLINE
+        self.qemu = None
 
     def connect(self, started, bridge):
         """Lays the cable, and returns QEMU's options for the NIC."""
@@ -70,6 +71,8 @@ class Guest:
         return Condition(f"{self.name}'s clock is right", unmet)
 
     def save_logs(self, folder):
+        if self.qemu and self.qemu.poll() is not None:  # a test has cut its power
+            return
         logs = self.root("journalctl -b; tail -n 300 /var/log/pods/*/*/*.log || :")
         (folder / f"{self.name}.log").write_text(logs)
 
@@ -102,14 +105,14 @@ class Guest:
 
 
 @contextmanager
-def running(rig, count, kind=Guest, suite=debian.SUITE):
-    """Boots the workers w1, … with the lab's artefacts. The lab must have no workers."""
+def running(rig, count, kind=Guest, suite=debian.SUITE, after=0):
+    """Boots workers with the lab's artefacts. ``after``: how many workers the lab has."""
     with in_network(OUTSIDE):
         debian.install_needed(("qemu-system-x86", "qemu-utils"))
         stack = lifecycle.stack("", None, rig.lab.settings)
         bundle, bare = lifecycle.artefacts(stack, lifecycle.VM_BASE, box.PACKAGES, suite)
         image = box.box(bare, bundle).folder
-    guests, accel = [kind(one) for one in plan.machines(1, count)[1:]], accelerator()
+    guests, accel = [kind(one) for one in plan.machines(1, after + count)[-count:]], accelerator()
     more_time = slow_clock.kernel_options()  # Cilium's agent allows 300 s to compile a program
     bridge = run(["ip", "-brief", "address", "show", "to", str(plan.GATEWAY)]).split()[0]
     with ExitStack() as started:
@@ -118,6 +121,7 @@ def running(rig, count, kind=Guest, suite=debian.SUITE):
             process = subprocess.Popen(words, stdin=subprocess.DEVNULL)
             started.callback(process.wait)
             started.callback(process.kill)
+            return process
 
         disks = Path(started.enter_context(TemporaryDirectory(dir="/var/tmp")))
         time_server.start(rig.lab.paths)
@@ -131,7 +135,7 @@ def running(rig, count, kind=Guest, suite=debian.SUITE):
         for one in guests:
             disk = disks / one.name
             run(["qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", image / box.DISK, disk])
-            start(
+            one.qemu = start(
                 *("qemu-system-x86_64", "-nodefaults", "-display", "none", "-accel", accel),
                 *("-cpu", "max", "-m", str(create_vms.MEMORY_MIB), "-device", "virtio-rng-pci"),
                 *("-kernel", image / box.KERNEL, "-initrd", image / box.INITRD),

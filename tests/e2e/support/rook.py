@@ -21,6 +21,7 @@ from tests.e2e.support import given
 from tests.e2e.support.optional import OptionalFolder
 from tests.e2e.support.platform import Platform
 from tests.e2e.support.rig import Rig
+from tests.e2e.support.storage import Storage
 from tests.e2e.support.waiting import Condition, wait_for
 
 NEEDS = given.Needs(images=starter.images_of_ceph(), folders=(starter.CEPH,))
@@ -160,7 +161,7 @@ class Record(NamedTuple):
 
 
 @contextmanager
-def _disks(rig: Rig) -> Iterator[None]:
+def disks(rig: Rig) -> Iterator[None]:
     folder = rig.lab.paths.state.resolve() / "disks"
     files = {name: folder / f"{name}.ceph" for name in rig.nodes}
     try:
@@ -187,7 +188,7 @@ def running(platform: Platform) -> Iterator[Rook]:
     added = {image(one.name).path: one.archive for one in NEEDS.require().images}
     bundle = bundles.with_files(Path(rig.changes["HOMELAB_BUNDLE"]), added)
     rig.changes["HOMELAB_BUNDLE"] = str(bundle)
-    with _disks(rig):
+    with disks(rig):
         rook = Rook.deployed(platform, starter.CEPH, SITE)
         for name in rig.nodes:
             rig.root(name, f"systemctl start lab-disk && test -b {LINKS}/{SERIAL}")
@@ -196,7 +197,19 @@ def running(platform: Platform) -> Iterator[Rook]:
         yield rook
 
 
-class Rook(OptionalFolder):
+def assert_has(records: str, confirmed: list[Record]) -> None:
+    """A volume's file has the confirmed records, and no number is missing or there twice."""
+    rows = [line.split() for line in records.splitlines()]
+    assert [int(number) for number, _ in rows] == list(range(1, len(rows) + 1))
+    assert len({one.number for one in confirmed}) == len(confirmed) > 0
+    assert [one for one in confirmed if [str(one.number), one.node] not in rows] == []
+
+
+class Ceph(Storage):
+    """Rook's Ceph, and the records that a pod writes to it."""
+
+    MDS = 2
+
     def ceph(self, words: str) -> Any:
         return json.loads(self.kubectl(" ".join([*ceph_words(""), words])))
 
@@ -220,16 +233,9 @@ class Rook(OptionalFolder):
                 status["osdmap"]["num_up_osds"],
                 len(status["fsmap"]["by_rank"]),
             )
-            return found != ([], ["active+clean"], 3, 2) and found
+            return found != ([], ["active+clean"], 3, self.MDS) and found
 
-        self.until("a healthy Ceph with three OSDs and two MDS", unmet)
-
-    def start_writer(self) -> None:
-        self.apply(WRITER.replace("IMAGE", locked_image(self.rig.site, HEALTH).reference))
-        self.next_record()
-
-    def in_writer(self, script: str) -> str:
-        return self.kubectl(f"-n records exec deployment/writer -- sh -ec '{script}'")
+        self.until(f"a healthy Ceph with three OSDs and {self.MDS} MDS", unmet)
 
     def confirmed(self, without: str = "") -> list[Record]:
         read = "cat /var/tmp/records/confirmed 2>/dev/null || :"
@@ -242,3 +248,15 @@ class Rook(OptionalFolder):
         now = time.time()
         self.until("a record", lambda: all(one.at <= now for one in self.confirmed(without)), 400)
         return next(one for one in self.confirmed(without) if one.at > now)
+
+
+class Rook(Ceph, OptionalFolder):
+    def start_writer(self) -> None:
+        self.apply(WRITER.replace("IMAGE", locked_image(self.rig.site, HEALTH).reference))
+        self.next_record()
+
+    def in_writer(self, script: str) -> str:
+        return self.kubectl(f"-n records exec deployment/writer -- sh -ec '{script}'")
+
+    def assert_has(self, confirmed: list[Record]) -> None:
+        assert_has(self.in_writer("cat /data/records"), confirmed)
