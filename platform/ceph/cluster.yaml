@@ -13,7 +13,10 @@ spec:
   # Not the pod network: no tunnel on 1 GbE, and a restart of Cilium stops no disk. It can't be changed later.
   network: {provider: host}
   cephConfig:
-    global: {mon_max_pg_per_osd: "500"}  # with three disks, each has all of a dozen pools
+    global:
+      mon_max_pg_per_osd: "500"  # with three disks, each has all of a dozen pools
+      # A node that has lost a block volume to another one is refused for 30 days, not one hour.
+      mon_osd_blocklist_default_expire: "2592000"
   mon: {count: 3}
   mgr: {count: 2}
   dashboard: {enabled: false}  # its port, 8443, is the API's on the control planes
