@@ -16,6 +16,7 @@ from facts.record import Reading, Record, mark_unread, parse_output
 ROLE = "node-role.kubernetes.io/"
 PATHS = {"nodes": "/api/v1/nodes"}
 DEPLOY = "homelab-deploy"  # the name by which the API server knows fields that a deploy has set
+MAPPED_IN = "homelab/rbd-boot-id"  # see deploys/fencing/programs/taint.py
 
 
 @dataclass(frozen=True)
@@ -47,6 +48,7 @@ class Node(Record):
     kubelet_version: str
     runtime_version: str  # "containerd://1.6.20"
     cordoned_by_deploy: bool = False  # see operations/drain.py
+    awaits_restart: bool = False  # it was fenced with a Ceph block volume, and has not booted since
 
 
 @dataclass(frozen=True)
@@ -75,6 +77,7 @@ def _node(item: Mapping[str, Any]) -> Node:
     metadata, spec, status = item["metadata"], item["spec"], item["status"]
     labels = metadata.get("labels") or {}
     info = status["nodeInfo"]
+    mapped_in = (metadata.get("annotations") or {}).get(MAPPED_IN)
     conditions = {entry["type"]: entry for entry in status.get("conditions") or ()}
     ready = conditions.get("Ready", {"status": "Unknown", "reason": "no Ready condition yet"})
     addresses: dict[str, tuple[str, ...]] = {}
@@ -100,6 +103,7 @@ def _node(item: Mapping[str, Any]) -> Node:
             and "f:unschedulable" in entry.get("fieldsV1", {}).get("f:spec", {})
             for entry in metadata.get("managedFields") or ()
         ),
+        awaits_restart=bool(mapped_in) and mapped_in == info["bootID"],
     )
 
 

@@ -1,13 +1,16 @@
 """The scripts of `homelab fence`, of `status` and of a deploy, with a real API server."""
 
 import json
+import time
 
 import pytest
 
 from deploys.failover.programs.endpoints import REASON
 from deploys.fencing import by_hand
 from deploys.fencing.operations import remove_script
-from deploys.fencing.programs.taint import KEY
+from deploys.fencing.programs.by_hand import PACE_S
+from deploys.fencing.programs.taint import KEY, MAPPED_IN
+from facts.kubernetes import nodes
 from homelab.shell import ROOT
 from homelab.site import Machine
 from homelab_tools.status import read
@@ -60,6 +63,31 @@ def test_a_node_is_fenced_only_when_it_is_off_and_returns_by_itself(plane):
     wait_until(lambda: not plane.path(by_hand.UNIT).exists(), "the service deletes itself")
     assert taints(plane, "w1") == before
     assert plane.files("/etc/systemd") == set()
+
+
+def test_a_node_with_a_ceph_block_volume_returns_only_after_a_restart(plane):
+    def report(**status):
+        patch = json.dumps({"status": status})
+        plane.does(f"kubectl patch node w1 --subresource=status -p '{patch}'")
+
+    def awaits_restart():
+        return (
+            nodes.parse(plane.does(nodes.Nodes().command()).splitlines()).node("w1").awaits_restart
+        )
+
+    volume = "kubernetes.io/csi/rook-ceph.rbd.csi.ceph.com^0001"
+    report(nodeInfo={"bootID": "first"}, volumesInUse=[volume])
+    power(plane, "w1", False)
+    plane.does(by_hand.unfence_script())
+    plane.does(by_hand.fence_script(W1))
+    power(plane, "w1", True)
+    report(volumesInUse=None)
+    time.sleep(5 * PACE_S)
+    assert (KEY in taints(plane, "w1"), awaits_restart()) == (True, True)
+    report(nodeInfo={"bootID": "second"})
+    wait_until(lambda: not plane.path(by_hand.UNIT).exists(), "the service deletes itself")
+    assert (KEY in taints(plane, "w1"), awaits_restart()) == (False, False)
+    assert MAPPED_IN not in plane.does("kubectl get node w1 -o json")
 
 
 def test_a_fenced_node_returns_although_the_last_switch_is_removed(plane):

@@ -1,6 +1,7 @@
 """A cluster with Ceph begins with the previous Kubernetes, is switched off and upgraded, and gets
 two VMs that mount an RBD image. The tests build on each other."""
 
+import json
 import re
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -9,6 +10,8 @@ from functools import partial
 
 import pytest
 
+from deploys.fencing.programs.by_hand import RENEW_S
+from deploys.fencing.programs.taint import KEY
 from homelab.versions import parse
 from homelab_tools.lab import plan
 from homelab_tools.lab.newer import newer_bundle
@@ -42,6 +45,8 @@ _site = _lab.replace(
 control_plane = hosts(_site, __file__, "control_plane")
 worker = hosts(_site, __file__, "worker")
 """
+# What kubelet reports for a PVC of the class ceph-block. The lab has no ceph-csi.
+AS_WITH_CSI = "kubernetes.io/csi/rook-ceph.rbd.csi.ceph.com^0001-0009-rook-ceph"
 CHECKSUM = "rbd export --no-progress block/noise - | sha256sum"
 
 
@@ -142,9 +147,11 @@ def fence(homelab, mounted, name):
     print(f"\nthe next record was synced after {mounted.next_record(name).at - began:.0f} s")
 
 
-def test_ceph_keeps_out_a_fenced_node_that_still_runs(homelab, vms, mounted):
+def test_a_fenced_node_that_still_runs_is_kept_out_until_it_restarts(homelab, vms, mounted):
     cut = vms[mounted.next_record().node]
     cut.root("systemctl stop kubelet")  # it would end the old writer when the cable is back
+    in_use = json.dumps({"status": {"volumesInUse": [AS_WITH_CSI]}})
+    mounted.kubectl(f"patch node {cut.name} --subresource=status -p '{in_use}'")
     run(["ip", "link", "set", cut.tap, "down"])
     try:
         fence(homelab, mounted, cut.name)
@@ -155,8 +162,15 @@ def test_ceph_keeps_out_a_fenced_node_that_still_runs(homelab, vms, mounted):
     assert datetime.fromisoformat(line) > datetime.now(UTC) + timedelta(days=29)
     confirmed = mounted.confirmed()
     assert_has(mounted.records(), confirmed)
-    cut.root("systemd-run --on-active=1 systemctl reboot --force --force")
+
+    cut.root("systemctl start kubelet")
+    ready = f"get node {cut.name} -o 'jsonpath={{.status.conditions[?(@.type==\"Ready\")].status}}'"
+    until("it is Ready", lambda: mounted.kubectl(ready) == "True", 300)
+    time.sleep(4 * RENEW_S)  # a node without such a volume has lost the taint by then
     taints = f"get node {cut.name} -o jsonpath={{.spec.taints}}"
+    assert KEY in mounted.kubectl(taints)
+    assert "off and on" in homelab("status", code=None)
+    cut.root("systemd-run --on-active=1 systemctl reboot --force --force")
     mounted.until("its taints are gone", lambda: mounted.kubectl(taints), 600)
 
 

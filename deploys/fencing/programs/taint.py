@@ -20,6 +20,9 @@ TAINT = {"key": KEY, "value": "homelab", "effect": "NoExecute"}
 NODES = "/api/v1/nodes"
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 MIRROR = "kubernetes.io/config.mirror"
+# An annotation of a fenced node: the boot in which its kernel has mapped a Ceph block volume.
+MAPPED_IN = "homelab/rbd-boot-id"
+RBD = "rbd.csi.ceph.com^"  # in status.volumesInUse: kubernetes.io/csi/DRIVER^HANDLE
 Object = Mapping[str, Any]
 
 
@@ -39,6 +42,23 @@ def taints(node: Object) -> list[Object]:
 def is_fenced(node: Object) -> bool:
     """Whether it has the taint of this toolkit."""
     return any(TAINT.items() <= one.items() for one in taints(node))
+
+
+def awaits_restart(node: Object) -> bool:
+    """Whether the node still runs the kernel that had mapped a Ceph block volume at the fencing.
+
+    That kernel keeps the old mount and its Ceph client, so the node must not get the volume back:
+    https://rook.io/docs/rook/latest-release/Storage-Configuration/Block-Storage-RBD/block-storage/#handling-node-loss
+    """
+    boot = node["metadata"].get("annotations", {}).get(MAPPED_IN)
+    return bool(boot) and boot == node["status"]["nodeInfo"]["bootID"]
+
+
+def _boot_with_rbd(node: Object) -> str | None:
+    """Return the boot ID if the node uses RBD. kubelet reports a volume before it mounts it."""
+    status = node["status"]
+    has_rbd = any(RBD in name for name in status.get("volumesInUse") or ())
+    return str(status["nodeInfo"]["bootID"]) if has_rbd else None
 
 
 def readiness(node: Object) -> str:
@@ -117,7 +137,8 @@ class Returns:
             seen = self._seen[name]
             if len(seen) < 3:
                 seen.add(renewed.get(name, ""))
-            if len(seen) == 3 and readiness(node) == "True" and not self._could_start(name):
+            is_back = len(seen) == 3 and readiness(node) == "True" and not awaits_restart(node)
+            if is_back and not self._could_start(name):
                 del self._seen[name]
                 set_taint(self._api, name, False)
                 say(f"{name} is back, and gets pods again")
@@ -140,8 +161,11 @@ def set_taint(api: Api, name: str, wanted: bool, check: Callable[[], object] = b
             return
         check()
         others = [t for t in taints(node) if (t["key"], t["effect"]) != (KEY, TAINT["effect"])]
-        version = {"resourceVersion": node["metadata"]["resourceVersion"]}
-        patch = {"metadata": version, "spec": {"taints": [*others, *[TAINT] * wanted]}}
+        metadata = {
+            "resourceVersion": node["metadata"]["resourceVersion"],
+            "annotations": {MAPPED_IN: _boot_with_rbd(node) if wanted else None},  # None deletes
+        }
+        patch = {"metadata": metadata, "spec": {"taints": [*others, *[TAINT] * wanted]}}
         try:
             api.request("PATCH", f"{NODES}/{name}", patch)
         except ApiError as error:

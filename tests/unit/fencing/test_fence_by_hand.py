@@ -110,6 +110,15 @@ def test_a_fenced_node_is_not_healthy_while_kubernetes_still_calls_it_ready():
     assert status.advice == ("cp3 is fenced, and gets pods again when it is back.",)
 
 
+def test_status_asks_for_the_restart_of_a_running_node_that_was_fenced_with_rbd():
+    taints = (Taint("node.kubernetes.io/out-of-service", "homelab", "NoExecute"),)
+    fenced = replace(NODES.nodes[2], taints=taints, awaits_restart=True)
+    seen = rack(nodes=replace(NODES, nodes=(*NODES.nodes[:2], fenced)), tied={})
+    assert "Switch it off and on" in judge(SITE, seen, NOW).advice[0]
+    off = seen | {"cp3": Seen(silent="ssh: connect to host 10.77.0.13 port 22: No route to host")}
+    assert "when it is back" in judge(SITE, off, NOW).advice[-1]
+
+
 @pytest.mark.parametrize("rule", ["node.not-ready", "read.machine"])
 def test_drift_names_the_command(monkeypatch, rule):
     monkeypatch.setenv("HOMELAB_COMMAND", "homelab")

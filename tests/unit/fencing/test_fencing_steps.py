@@ -15,6 +15,7 @@ class Api:
     def __init__(self):
         self.taints, self.pods, self.alive = {"w1": [], "w2": []}, [], ()
         self.refuses, self._clock = False, count()
+        self.annotations, self.boot, self.volumes = {}, "first", []
 
     def items(self, path):
         if path == taint.NODES:
@@ -25,6 +26,7 @@ class Api:
         name = path.rpartition("/")[2]
         if path.startswith(taint.NODES):
             self.taints[name] = body["spec"]["taints"] if body else self.taints[name]
+            self.annotations |= body["metadata"]["annotations"] if body else {}
             return self._node(name)
         if method == "DELETE" and self.refuses:
             raise ApiError("failed calling webhook", 500)
@@ -32,8 +34,9 @@ class Api:
 
     def _node(self, name):
         status = {"conditions": [{"type": "Ready", "status": "True"}]}
-        spec = {"taints": self.taints[name]}
-        return {"metadata": {"resourceVersion": "1"}, "spec": spec, "status": status}
+        status |= {"nodeInfo": {"bootID": self.boot}, "volumesInUse": self.volumes}
+        metadata = {"resourceVersion": "1", "annotations": self.annotations}
+        return {"metadata": metadata, "spec": {"taints": self.taints[name]}, "status": status}
 
 
 class Etcd:
@@ -68,6 +71,21 @@ def test_only_an_old_pod_that_could_start_keeps_the_taint(phase, left):
     for _ in range(3):
         returns.look(api.items(taint.NODES), taint.renewals(api))
     assert api.taints["w1"] == left
+
+
+@pytest.mark.parametrize(("driver", "left"), [("rbd", [taint.TAINT]), ("cephfs", [])])
+def test_a_node_with_a_ceph_block_volume_keeps_the_taint_until_it_has_restarted(driver, left):
+    api = Api()
+    api.volumes = [f"kubernetes.io/csi/rook-ceph.{driver}.csi.ceph.com^0001-0009"]
+    taint.fence(api, "w1")
+    api.volumes, api.alive = [], ["w1"]
+    returns = taint.Returns(api)
+    for _ in range(5):
+        returns.look(api.items(taint.NODES), taint.renewals(api))
+    assert api.taints["w1"] == left
+    api.boot = "second"
+    returns.look(api.items(taint.NODES), taint.renewals(api))
+    assert (api.taints["w1"], api.annotations[taint.MAPPED_IN]) == ([], None)
 
 
 def test_the_return_of_one_node_does_not_end_the_wait_for_the_next(tmp_path, monkeypatch):
