@@ -11,7 +11,7 @@ resources:
   - metrics/application.yaml
   - prometheus/application.yaml
   - example/application.yaml
-  #- ceph/application.yaml  # needs data_disks in the inventory; block volumes were not run
+  #- ceph/application.yaml  # needs data_disks in the inventory; the CSI driver for block volumes was not run
   #- valkey/application.yaml
   #- cloudnative-pg/application.yaml
   #- login/application.yaml

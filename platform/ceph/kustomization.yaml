@@ -1,5 +1,6 @@
-# Rook runs Ceph: volumes and buckets with copies on three machines. Block volumes have NOT
-# RUN: see docs/applications/storage.md of the toolkit. Upgrade Rook by one minor version at a time, and read
+# Rook runs Ceph: volumes and buckets with copies on three machines. The CSI driver for block
+# volumes is untested: see docs/project/testing.md of the toolkit.
+# Upgrade Rook by one minor version at a time, and read
 # https://rook.io/docs/rook/latest-release/Upgrade/rook-upgrade/ first.
 # The images of its manifests:
 #   image: docker.io/rook/ceph:v1.20.6
