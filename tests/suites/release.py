@@ -17,6 +17,7 @@ from tests.suites.table import (
     Suite,
     _cluster,
     _drifts,
+    _failover,
     _faults,
     _tests,
     _vm,
@@ -36,6 +37,10 @@ _ALL = (
          *_drifts(*_SAMPLE), "8_old_inventory", options=(*LONG, "--wheel")),
     _lab("faults", "five runs of the six main faults, and of none",
          *_faults("nothing", *MAIN), options=("--all", "--repeats=5")),
+    _failover("failover", "what an application's users see when a worker loses power",
+              "a_worker_loses_power"),
+    _lab("lab", "removed machines return; the lab's kubeconfig, page and demo",
+         "8_removed", "q_play"),
     _lab("outage", "no quorum; all machines lose power; killed deploys",
          "5_quorum", "6_power_cycle", "7_killed_deploys"),
     _lab("patches", "Debian's updates and reboots; certificates", "8_patch", "8_certificates"),
@@ -59,7 +64,12 @@ _ALL = (
           _tests("e2e", ["e_first_application"]), (*LONG, CILIUM, "--wheel"),
           {"HOMELAB_CONTROL_PLANES": "1", "HOMELAB_WORKERS": "1"}, ("curl",)),
     _vm("bond", "network changes that are confirmed or rolled back", "1_trial"),
+    Suite("cilium-bond", "Cilium on a VM's bond: cables, the switch, a boot, a VLAN; drift there",
+          _tests("e2e", ["r_bond"]), (*LONG, CILIUM),
+          {"HOMELAB_CONTROL_PLANES": "1", "HOMELAB_WORKERS": "0"}),
     SUITES["metal"],
+    Suite("simulation", "500 further seeds each of fencing and of fast failover; no lab",
+          ("tests/simulation",)),
 )  # fmt: skip
 # Otherwise each change of the deploy would void all parts.
 PARTS = {

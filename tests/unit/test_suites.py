@@ -116,7 +116,7 @@ def test_the_parts_of_a_release_have_the_default_settings():
         return "--cni=cilium" not in part.options or "HOMELAB_CONTROL_PLANES" in part.environment
 
     others = [name for name, part in PARTS.items() if differs(part)]
-    assert others == ["first-application", "bond", "metal"]
+    assert others == ["first-application", "bond", "cilium-bond", "metal", "simulation"]
 
 
 def test_building_the_lab_counts_only_for_the_part_deploy():
