@@ -17,8 +17,8 @@ from homelab_tools.cli.common import Command, flag, inventory_option, load
 def command(machine: str, inventory: Path, yes: bool, dry: bool) -> None:
     """Move the pods of a machine that is off to other nodes.
 
-    It refuses while any machine still reaches MACHINE. When MACHINE is back, it gets pods again
-    without a command.
+    It refuses while any machine still reaches MACHINE. When MACHINE has restarted, it gets pods
+    again without a command.
     """
     from homelab_tools.fence.by_hand import fence
     from homelab_tools.screens.terminal import Terminal

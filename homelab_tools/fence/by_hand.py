@@ -47,7 +47,7 @@ def fence(site: Site, name: str, terminal: Terminal, yes: bool, dry: bool) -> No
         if not reply.failure:
             deleted = few(reply.output.split(), 20) or "none"
             terminal.say(f"{name} is fenced. Deleted pods: {deleted}")
-            terminal.say(f"When {name} is back, it gets pods again without a command.")
+            terminal.say(f"When {name} has restarted, it gets pods again without a command.")
             return
         failures.append(f"  {plane.name}: {reply.failure}")
         if "the API does not answer" not in reply.failure:

@@ -25,7 +25,7 @@ def advice(site: Site, seen: Mapping[str, Seen], nodes: NodeList | None) -> Iter
         node = nodes.node(name) if nodes else None
         if node is None or not (UNREACHED.search(seen[name].silent) or is_fenced(node)):
             continue
-        if is_fenced(node) and node.awaits_restart and not seen[name].silent:
+        if is_fenced(node) and node.awaits_restart and node.ready and not seen[name].silent:
             yield (
                 f"{name} was fenced with a Ceph block volume, which may still be mounted there. "
                 "Switch it off and on, and it gets pods again."

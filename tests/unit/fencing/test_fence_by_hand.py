@@ -117,6 +117,8 @@ def test_status_asks_for_the_restart_of_a_running_node_that_was_fenced_with_rbd(
     assert "Switch it off and on" in judge(SITE, seen, NOW).advice[0]
     off = seen | {"cp3": Seen(silent="ssh: connect to host 10.77.0.13 port 22: No route to host")}
     assert "when it is back" in judge(SITE, off, NOW).advice[-1]
+    booting = replace(NODES, nodes=(*NODES.nodes[:2], replace(fenced, ready=None)))
+    assert "when it is back" in judge(SITE, rack(nodes=booting, tied={}), NOW).advice[-1]
 
 
 @pytest.mark.parametrize("rule", ["node.not-ready", "read.machine"])
