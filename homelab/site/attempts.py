@@ -85,9 +85,9 @@ def _kind(fault: Fault) -> str:
 
 
 def _pairs(site: Site, faults: Sequence[Fault]) -> Iterator[tuple[Fault, Fault]]:
-    """Each two faults of values in the same object; not two items of a list."""
+    """Each two faults of values in the same object; no items of a list, and no unset field."""
     groups: dict[str, list[Fault]] = {}
-    for fault in faults:
+    for fault in (one for one in faults if one.value is not None):
         owner = fault.field.rpartition(".")[0]
         if owner and not fault.field.endswith("]") and _read(site, fault.field) == fault.value:
             groups.setdefault(owner, []).append(fault)

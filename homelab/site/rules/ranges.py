@@ -123,5 +123,5 @@ def range_needs(site: Site) -> Iterator[Fault]:
         ) + (", without bgp" if site.network.bgp else "")
         yield Fault("network.load_balancer_range", given, problem, fix)
     if site.network.dhcp_range is None and site.network.bgp is None:
-        problem = "may be a part of the router's range for DHCP, which is not declared"
+        problem = "is needed, because load_balancer_range may overlap the router's range for DHCP"
         yield Fault("network.dhcp_range", None, problem, ROUTER)

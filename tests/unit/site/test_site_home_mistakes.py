@@ -256,3 +256,9 @@ def test_check_names_the_ports_that_ipv6_exposes():
     exposed = shown.partition("blocks it: ")[2].partition(" artefacts")[0]
     assert set(exposed.split(", ")) == {"80/tcp", "443/tcp", "8443/tcp", "8123/tcp"}
     assert "IPv6" not in summary(ports)
+
+
+def test_a_field_that_is_not_set_is_not_taken_for_an_exchanged_value():
+    given = {"network.load_balancer_range": "192.168.10.200-192.168.10.239"}
+    site = changed(given | {"network.dhcp_range": None, "kubernetes.kube_proxy": True})
+    assert [fault.rule for fault in check(site, Path("inventory.py"))] == ["range-needs"] * 2
