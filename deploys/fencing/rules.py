@@ -8,5 +8,5 @@ LAYERS = {"fencing": Kind("nodes", H, "without this service, no dead node is fen
 
 RULES = {
     "node.fenced": Rule("nodes", H, "this node is out of service, and runs no applications",
-                        "switch it on, or restart it; if the taint stays, see docs/operate/fencing.md"),
+                        "start or restart it; if the taint stays, see docs/operate/fencing.md"),
 }  # fmt: skip

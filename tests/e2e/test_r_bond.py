@@ -236,7 +236,9 @@ def test_a_cable_is_pulled_and_plugged_in_again(rack, report, leg):
 
 def test_the_switch_restarts(rack, report):
     check_traffic(rack)
-    with measured(rack, report, "switch", f"the switch is off for {SWITCH_OFF_S} s") as seen:
+    with measured(
+        rack, report, "switch", f"the worker's switch is off for {SWITCH_OFF_S} s"
+    ) as seen:
         rack.guest.restart_switch(SWITCH_OFF_S)
         wait_for_bond(rack)
     assert 0 < seen["Service"] < 2 * SWITCH_OFF_S
@@ -248,7 +250,7 @@ def test_it_boots_with_a_cable_out(rack, report):
     """It is the cable of the NIC whose MAC address the bond has."""
     boot = "cat /proc/sys/kernel/random/boot_id"
     before = rack.root(WORKER, boot)
-    with measured(rack, report, "boot", "a reset with a cable out"):
+    with measured(rack, report, "boot", "a hard reboot, one cable out"):
         rack.guest.cable(1, plugged=False)
         rack.root(WORKER, "sync; systemd-run --on-active=1 systemctl reboot --force --force")
         until("it has booted", lambda: rack.root(WORKER, boot, 60) != before, PATIENCE_S)
