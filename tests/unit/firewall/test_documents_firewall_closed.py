@@ -34,7 +34,7 @@ def install(folder: Path) -> tuple[Path, Path]:
     for path in (CLOSED, RULES):
         text = text.replace(path, str(folder / Path(path).name))
     text = text.replace("/var/lib/homelab", str(proven.parent)).replace("watch=5", "watch=0.1")
-    script.write_text(text)
+    script.write_text(text.replace("/run/homelab-firewall", str(folder / "run")))
     script.chmod(0o755)
     (folder / Path(CLOSED).name).write_text(closed_ruleset(site, site.machines[0]))
     proven.parent.mkdir()
@@ -94,3 +94,42 @@ def test_rules_that_somebody_has_added_are_kept(tmp_path: Path) -> None:
         namespace=True,
     )
     assert "dport 9999" in listed
+
+
+def run_trial(folder, commands, after_nft=":"):
+    """Return the kernel's table after these commands, with new rules that open the port 9999."""
+    script, _ = install(folder)
+    rules = folder / Path(RULES).name
+    rules.write_text(rules.read_text().replace("dport 6443", "dport 9999"))
+    programs = dict.fromkeys(("systemctl", "systemd-run", "logger"), ":")
+    programs["nft"] = f'{tool("nft")} "$@" || exit\n{after_nft}'
+    for name, text in programs.items():
+        (folder / name).write_text(f"#!/bin/sh\n{text}\n")
+        (folder / name).chmod(0o755)
+    start = f"set -e; PATH={folder}:$PATH; {script.name} load"
+    return shell(f"{start}\n{commands}\nnft list table inet homelab", namespace=True)
+
+
+def test_the_watcher_does_not_take_new_rules_for_flushed_ones(tmp_path):
+    """nft returns late, so the watcher looks between the load and the record of the rules."""
+    listed = run_trial(
+        tmp_path,
+        """timeout 3 firewall watch &
+        firewall try; wait; firewall confirm; firewall proven""",
+        after_nft='[ "$1" != -f ] || sleep 0.5',
+    )
+    assert "dport 9999" in listed
+
+
+@pytest.mark.parametrize(("end", "port"), [("confirm", 9999), ("rollback", 6443)])
+def test_a_flush_during_a_trial_does_not_decide_it(tmp_path, end, port):
+    listed = run_trial(tmp_path, f"firewall try; nft flush ruleset; firewall load; firewall {end}")
+    assert f"dport {port}" in listed
+
+
+def test_a_trial_that_was_rolled_back_is_not_confirmed(tmp_path):
+    """systemd's timer is still active while its service runs."""
+    listed = run_trial(
+        tmp_path, "firewall try; firewall rollback; if firewall confirm; then exit 1; fi"
+    )
+    assert "dport 9999" not in listed
