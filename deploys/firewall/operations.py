@@ -9,7 +9,7 @@ from pyinfra.api import FunctionCommand, StringCommand, operation
 from pyinfra.api.exceptions import DeployError
 from pyinfra.connectors.ssh import SSHConnector
 
-from deploys.firewall.documents import CONFIRM
+from deploys.firewall.documents import CONFIRM, RULES
 from facts.layer import LayerState
 from homelab.documents.document import Layer
 from operations import layer as layers
@@ -25,7 +25,19 @@ def apply_firewall(
     if commands := list(layers.apply_layer._inner(layer, known)):
         yield from commands
         yield FunctionCommand(log_in_anew, [], {})
-        yield StringCommand(CONFIRM)
+        yield StringCommand(confirm_command(layer))
+
+
+def confirm_command(layer: Layer) -> str:
+    """Return the command that confirms the trial, if the rules on trial are those of ``layer``.
+
+    The rollback of a killed run's trial may have replaced them just after they were installed.
+    """
+    digest = next(one.sha256 for one in layer.documents if one.path == RULES)
+    return (
+        f"echo '{digest}  {RULES}' | sha256sum --status --check || "
+        f"{{ echo 'an older trial has rolled {RULES} back; run it again' >&2; exit 1; }}\n{CONFIRM}"
+    )
 
 
 def log_in_anew() -> None:

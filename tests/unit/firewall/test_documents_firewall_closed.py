@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 
 from deploys.firewall.documents import CLOSED, RULES, SCRIPT, closed_ruleset, firewall, ruleset
+from deploys.firewall.operations import confirm_command
+from homelab.documents.document import Document, Layer
 from tests.unit.documents.document_sites import BARE, document, lab, shell, tool
 
 DAMAGED = {
@@ -133,3 +135,16 @@ def test_a_trial_that_was_rolled_back_is_not_confirmed(tmp_path):
         tmp_path, "firewall try; firewall rollback; if firewall confirm; then exit 1; fi"
     )
     assert "dport 9999" not in listed
+
+
+@pytest.mark.parametrize(("before", "port"), [(":", 9999), ("firewall rollback", 6443)])
+def test_only_the_declared_rules_are_confirmed(tmp_path, before, port):
+    """A killed run's trial may end between the installation of the new rules and their trial."""
+    site = lab()
+    text = ruleset(site, site.machines[0]).replace("dport 6443", "dport 9999")
+    confirm = confirm_command(Layer(name="firewall", documents=(Document(RULES, text),)))
+    confirm = confirm.replace(RULES, str(tmp_path / Path(RULES).name)).replace(SCRIPT, "firewall")
+    commands = f"{before}; firewall try; ({confirm}\n) 2>&1 || echo refused"
+    output = run_trial(tmp_path, commands)
+    assert f"dport {port}" in output
+    assert ("run it again\nrefused" in output) == (port == 6443)

@@ -40,4 +40,4 @@ def test_rules_that_block_new_logins_are_not_kept(
     with ctx_state.use(target.state), ctx_host.use(target), pytest.raises(ConnectError):
         apply()
     assert len(ran) == 1  # only the command that loads the rules on trial
-    assert CONFIRM not in ran
+    assert CONFIRM not in ran[0]
