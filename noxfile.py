@@ -40,11 +40,14 @@ CHECKERS = (
     ),
 )
 CHROMIUM = "chromium-headless-shell"  # it needs no display
-PYTHONS = ("3.11", "3.12", "3.13", "3.14")
 
 
 def install(session: nox.Session, *groups: str) -> None:
-    """Install the project's dependencies and those of ``groups``, with the versions in uv.lock."""
+    """Install the project's dependencies and those of ``groups``, with the versions in uv.lock.
+
+    uv replaces an environment whose Python is not that of .python-version, and downloads that
+    Python if the workstation lacks it.
+    """
     session.run_install(
         *("uv", "sync", "--frozen", "--quiet", "--no-default-groups", "--inexact"),
         *("--no-install-project", *(f"--group={group}" for group in groups)),
@@ -97,6 +100,12 @@ def types(session: nox.Session) -> None:
     """Check the types of the source with mypy; tests need no annotations."""
     install(session, "types")
     session.run("mypy")
+    patterns = nox.project.load_toml()["tool"]["ruff"]["per-file-target-version"]
+    found = (file.relative_to(REPO) for pattern in patterns for file in REPO.glob(pattern))
+    programs = sorted(str(file) for file in found if file.parts[0] != "tests")
+    as_machines = ("--python-version=3.11", "--follow-imports=skip")
+    session.log(f"mypy {' '.join(as_machines)}, on the programs for machines")
+    session.run("mypy", *as_machines, *programs, log=False)
 
 
 @nox.session
@@ -271,13 +280,10 @@ def pictures(session: nox.Session) -> None:
 
 @nox.session(default=False)
 def wheels(session: nox.Session) -> None:
-    """Check that every locked dependency has a wheel for each supported Python."""
+    """Check that every locked dependency has a wheel for the supported Python."""
     install(session)
     locked = Path(session.create_tmp()) / "locked.txt"
     export = ("uv", "export", "--frozen", "--quiet", "--all-groups", "--no-emit-project")
     session.run(*export, "--no-hashes", "-o", str(locked), external=True)
-    for python in PYTHONS:
-        resolve = ("uv", "pip", "compile", "--quiet", "--python-version", python)
-        session.run(
-            *resolve, "--only-binary", ":all:", str(locked), "-o", os.devnull, external=True
-        )
+    resolve = ("uv", "pip", "compile", "--quiet", "--only-binary", ":all:")
+    session.run(*resolve, str(locked), "-o", os.devnull, external=True)

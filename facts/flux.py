@@ -75,7 +75,9 @@ def parse(output: list[str]) -> Flux:
     present = {name: replies[name] for name in asked if replies[name].code != api.NOT_FOUND}
     if unread := {name: reply.failure for name, reply in present.items() if reply.failure}:
         return Flux(unread=unread)
-    found = {name: present[name].json() if name in present else {} for name in asked}
+    found: dict[str, Any] = {
+        name: present[name].json() if name in present else {} for name in asked
+    }
     items = {name: answer.get("items") or [] for name, answer in found.items()}
     own = {kind: i for kind in VERSIONS for i in items[kind] if i["metadata"]["name"] == NAME}
     applied = {

@@ -46,7 +46,7 @@ def parse(output: list[str]) -> Platform:
         for name, reply in replies.items()
         if reply.failure and reply.code != api.NOT_FOUND
     }
-    found = {
+    found: dict[str, Any] = {
         name: reply.json() if reply.code != api.NOT_FOUND else {}
         for name, reply in replies.items()
         if name not in unread

@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 
 from pyinfra.api.exceptions import FactProcessError
 
-T = TypeVar("T")
+T = TypeVar("T")  # a released name
 
 
 def mark_unread(what: str) -> Mapping[str, str]:
@@ -41,7 +41,7 @@ class Reading(Record):
     unread: Mapping[str, str] = field(default_factory=lambda: MappingProxyType({}), kw_only=True)
 
 
-def parse_output(name: str, parse: Callable[[list[str]], T], output: list[str]) -> T:
+def parse_output[T](name: str, parse: Callable[[list[str]], T], output: list[str]) -> T:
     """``parse(output)``; its exceptions about invalid output become a FactProcessError.
 
     Any other exception in ``process()`` would end the whole run instead of failing one host (seen

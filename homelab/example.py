@@ -39,5 +39,5 @@ class Example:
 def saved(folder: Path) -> Example | None:
     try:
         return Example(**json.loads((folder / FILE).read_text()))
-    except (OSError, ValueError, TypeError):  # the next deploy writes it again
+    except OSError, ValueError, TypeError:  # the next deploy writes it again
         return None

@@ -104,7 +104,7 @@ def _clashes(folder: Path) -> Iterator[tuple[str, str]]:
 def _has_code(file: Path) -> bool:
     try:
         module = ast.parse(file.read_bytes())
-    except (OSError, SyntaxError, ValueError):
+    except OSError, SyntaxError, ValueError:
         return True
     return len(module.body) > (ast.get_docstring(module) is not None)
 

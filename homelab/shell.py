@@ -15,6 +15,7 @@ from functools import cache
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
+MACHINES_PYTHON = (3, 11)  # Debian 12's
 _COMMENTS = re.compile(r"^[ \t]*#.*\n|[ \t]+# .*$", re.MULTILINE)
 
 
@@ -61,11 +62,12 @@ def _commands(file: str) -> str:
 def python(file: str) -> str:
     """The Python program ``file`` without its docstrings.
 
-    Not by ``ast.unparse``, whose output differs between versions of Python.
+    Not by ``ast.unparse``, whose output differs between versions of Python. Syntax that machines
+    lack is a SyntaxError; add such a file to ``per-file-target-version`` in pyproject.toml.
     """
     text = (ROOT / file).read_text(encoding="utf-8")
     lines = text.splitlines(keepends=True)
-    nodes = list(ast.walk(ast.parse(text)))
+    nodes = list(ast.walk(ast.parse(text, file, feature_version=MACHINES_PYTHON)))
     whole_bodies = [n.body[0] for n in nodes if isinstance(n, ast.ClassDef) and len(n.body) == 1]
     for node in (one for one in nodes if one not in whole_bodies):
         if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):

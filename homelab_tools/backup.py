@@ -63,7 +63,7 @@ def read(site: Site, kind: str) -> list[dict[str, Any]]:
     login, text = first_plane(site, job, _installed() + script, catalogue.LIST_S)
     try:
         items = sorted(json.loads(text) or (), key=lambda item: Snapshot.parse(item).time)
-    except (ValueError, LookupError, TypeError, AttributeError):
+    except ValueError, LookupError, TypeError, AttributeError:
         raise click.ClickException(f"{login} did not {job}, but said {text[:80]!r}") from None
     if kind == "cluster":
         return [{"id": i["id"], "time": i["time"], "tags": i.get("tags") or []} for i in items]

@@ -5,7 +5,7 @@ A deploy uses pyinfra's ``get_fact``, which prints that reason only to its log.
 
 import secrets
 from collections.abc import Callable, Iterable, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 import gevent
 from paramiko import SSHException
@@ -19,13 +19,12 @@ from homelab_tools.drift.transport import choose_transport
 from operations.remote import run_script
 from operations.subject import Question, question_commands
 
-T = TypeVar("T")
 # The exceptions of a connection, a command and a parser. Any other exception is a bug.
 FAILURES = (PyinfraError, SSHException, OSError, EOFError, ValueError)
 SECONDS = 300  # for one round trip to an emulated machine; each fact has at most 30 s
 
 
-def on_each(hosts: Iterable[Host], work: Callable[[Host], T]) -> dict[str, T | str]:
+def on_each[T](hosts: Iterable[Host], work: Callable[[Host], T]) -> dict[str, T | str]:
     """The result for each host, or why it has failed; all at the same time."""
 
     def on_one(target: Host) -> T | str:

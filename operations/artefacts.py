@@ -205,7 +205,7 @@ class Fetched(FactBase[list[str]]):
 @operation()
 def install(
     wanted: Sequence[Pinned], later: bool = False, keep: bool = False
-) -> Generator[StringCommand | Upload, None, None]:
+) -> Generator[StringCommand | Upload]:
     """Fetch and install the artefacts that are missing or differ, each after its hash is verified.
 
     A binary that already has the pinned hash gets a stamp, so that the next run need not hash it.
@@ -280,7 +280,7 @@ def import_script(item: Pinned, runtime: str) -> str:
 @operation()
 def load_images(
     wanted: Sequence[Pinned], runtime: str, keep: bool = False
-) -> Generator[StringCommand | Upload, None, None]:
+) -> Generator[StringCommand | Upload]:
     """Import the bundle's images that the runtime does not have, and pin all images of the bundle.
 
     kubelet removes unused images when a disk is 85 % full, and without a registry they can't be
@@ -318,7 +318,7 @@ def keep_program(path: str) -> str:
 
 
 @operation()
-def pull_images(images: Sequence[str]) -> Generator[StringCommand, None, None]:
+def pull_images(images: Sequence[str]) -> Generator[StringCommand]:
     """Pull the images that the container runtime does not have, so that no later step has to."""
     for image in images:
         yield StringCommand(f"crictl inspecti -q {image} >/dev/null 2>&1 || crictl pull {image}")

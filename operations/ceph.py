@@ -37,9 +37,7 @@ def spare_script(node: str, seconds: int, by_timer: bool = False) -> str:
 
 
 @operation()
-def wait_until_spare(
-    node: str, speaker: str, seconds: int
-) -> Generator[FunctionCommand, None, None]:
+def wait_until_spare(node: str, speaker: str, seconds: int) -> Generator[FunctionCommand]:
     """``speaker`` is the control plane that asks, because workers may not."""
     script = spare_script(node, seconds)
     yield FunctionCommand(run_on, [speaker, script, seconds + REQUESTS_S], {})

@@ -23,7 +23,7 @@ from operations.artefacts import Pinned
 
 
 @operation()
-def fetch(wanted: Sequence[Pinned], folder: str) -> Generator[FunctionCommand, None, None]:
+def fetch(wanted: Sequence[Pinned], folder: str) -> Generator[FunctionCommand]:
     """Install the artefacts below ``folder`` on this controller, each after its hash is verified.
 
     .. code:: python
@@ -38,13 +38,13 @@ def fetch(wanted: Sequence[Pinned], folder: str) -> Generator[FunctionCommand, N
 
 
 @operation()
-def write_private(path: str, text: Callable[[], str]) -> Generator[FunctionCommand, None, None]:
+def write_private(path: str, text: Callable[[], str]) -> Generator[FunctionCommand]:
     """Write a file that contains a secret, readable by its owner alone."""
     yield FunctionCommand(_write_here, [Path(path), text], {})
 
 
 @operation()
-def write_text(path: str, text: Callable[[], str]) -> Generator[FunctionCommand, None, None]:
+def write_text(path: str, text: Callable[[], str]) -> Generator[FunctionCommand]:
     """As :func:`write_private`, unless the file has this text already."""
     try:
         if Path(path).read_text() == text():

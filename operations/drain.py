@@ -69,7 +69,7 @@ def drain_limit(seconds: int) -> int:
 @operation()
 def evict_pods(
     node: str, others: Sequence[str], speaker: str, seconds: int, undo: Sequence[str] = ()
-) -> Generator[FunctionCommand, None, None]:
+) -> Generator[FunctionCommand]:
     """Evict the pods of ``node`` to the ``others``, as their disruption budgets allow.
 
     It waits up to ``seconds`` for the others, and as long for the pods. ``speaker`` is the control
@@ -82,7 +82,7 @@ def evict_pods(
 
 
 @operation()
-def accept_pods(node: str, speaker: str) -> Generator[FunctionCommand, None, None]:
+def accept_pods(node: str, speaker: str) -> Generator[FunctionCommand]:
     """Let a node get pods again after :func:`evict_pods`."""
     yield FunctionCommand(run_on, [speaker, uncordon_script(node), REQUESTS_S], {})
 

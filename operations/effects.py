@@ -6,11 +6,9 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import wraps
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from pyinfra import host
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 
 @dataclass(frozen=True)
@@ -41,7 +39,7 @@ def interrupts(downtime: Downtime) -> Iterator[None]:
     DOWNTIMES.update({(host.name, step): downtime for step in host.op_hash_order[first:]})
 
 
-def noted_in(steps: set[Any]) -> Callable[[F], F]:
+def noted_in[F: Callable[..., Any]](steps: set[Any]) -> Callable[[F], F]:
     """Add each planned step of an operation to ``steps``. The operation can't do that itself: with
     --yes, pyinfra calls it only when the step runs."""
 

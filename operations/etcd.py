@@ -79,9 +79,7 @@ def announce_script(name: str, address: str, others: Sequence[str]) -> str:
 
 
 @operation()
-def announce_learner(
-    machine: str, address: str, others: Sequence[str]
-) -> Generator[StringCommand, None, None]:
+def announce_learner(machine: str, address: str, others: Sequence[str]) -> Generator[StringCommand]:
     """See :func:`announce_script`."""
     yield StringCommand(announce_script(machine, address, others))
 
@@ -94,9 +92,7 @@ def remove_learners_script(addresses: Sequence[str], members: Sequence[str]) -> 
 
 
 @operation()
-def remove_learners(
-    addresses: Sequence[str], members: Sequence[str]
-) -> Generator[StringCommand, None, None]:
+def remove_learners(addresses: Sequence[str], members: Sequence[str]) -> Generator[StringCommand]:
     """See :func:`remove_learners_script`."""
     yield StringCommand(remove_learners_script(addresses, members))
 
@@ -133,7 +129,7 @@ def start_and_promote(
     others: Sequence[str],
     seconds: int,
     on_failure: Sequence[Condition] = (),
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """Start this machine's etcd and make it a voter as soon as it is in sync.
 
     ``on_failure``: the conditions that the post-mortem checks if the step fails.

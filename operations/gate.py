@@ -62,7 +62,7 @@ def pass_gate(
     seconds: int,
     on_failure: Sequence[Condition] = (),
     undo: str = "",
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """Wait until every condition holds on this machine; changes nothing.
 
     ``on_failure``: the conditions that the post-mortem checks if the gate fails. ``undo``: shell

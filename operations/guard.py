@@ -105,7 +105,7 @@ def give_leadership_away(
     keep_vip: bool = False,
     keep_leadership: bool = False,
     takeover: Takeover | None = None,
-) -> Generator[FunctionCommand | StringCommand, None, None]:
+) -> Generator[FunctionCommand | StringCommand]:
     """Hand over VIP and leadership before a disruptive step; :func:`come_back` follows the step."""
     script = leave_script(
         address, others, PATIENCE_S, keep_vip=keep_vip, keep_leadership=keep_leadership
@@ -117,14 +117,14 @@ def give_leadership_away(
 @operation()
 def step_aside(
     takeover: Takeover | None = None,
-) -> Generator[FunctionCommand | StringCommand, None, None]:
+) -> Generator[FunctionCommand | StringCommand]:
     """As :func:`give_leadership_away`, for a machine without etcd: hand over the VIP."""
     yield from require_successor(takeover)
     yield StringCommand(step_script(*stop_serving()))
 
 
 @operation()
-def take_clients(restarted: Sequence[Condition]) -> Generator[StringCommand, None, None]:
+def take_clients(restarted: Sequence[Condition]) -> Generator[StringCommand]:
     """As :func:`come_back`, for a control plane that has kept the VIP.
 
     It first waits for ``restarted``, because the old etcd and API server pass HAProxy's checks
@@ -135,6 +135,6 @@ def take_clients(restarted: Sequence[Condition]) -> Generator[StringCommand, Non
 
 
 @operation()
-def come_back() -> Generator[StringCommand, None, None]:
+def come_back() -> Generator[StringCommand]:
     """Start keepalived: the machine may hold the VIP again."""
     yield StringCommand(step_script(*serve_again()))

@@ -51,7 +51,7 @@ def run_check(program: str, machine: str, seconds: int) -> str:
 @operation()
 def pass_check(
     program: str, machine: str, works: Sequence[Condition], seconds: int
-) -> Generator[FunctionCommand, None, None]:
+) -> Generator[FunctionCommand]:
     """Stop the run before ``machine``, the host, is interrupted, unless the program succeeds.
 
     If the machine does not meet the conditions ``works``, an earlier run has failed on it. The

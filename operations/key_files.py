@@ -83,7 +83,7 @@ def _decode(text: bytes, passphrase: bytes | None) -> PKey | None:
             key = serialization.load_ssh_private_key(text, passphrase)
         else:
             key = serialization.load_pem_private_key(text, passphrase)
-    except (TypeError, UnsupportedAlgorithm, ValueError):
+    except TypeError, UnsupportedAlgorithm, ValueError:
         return None
     if isinstance(key, rsa.RSAPrivateKey):
         return RSAKey(key=key)

@@ -71,7 +71,7 @@ wait $!"""
 
 
 @operation()
-def create_authority(site: str, restore: str = ":") -> Generator[StringCommand, None, None]:
+def create_authority(site: str, restore: str = ":") -> Generator[StringCommand]:
     """Wipe the machine, then make the cluster's CAs and this machine's certificates.
 
     ``restore``: shell that puts existing CAs in place, which kubeadm then uses.
@@ -107,7 +107,7 @@ def share_script(site: str) -> str:
 
 
 @operation()
-def share_authority(site: str, source: str) -> Generator[StringCommand, None, None]:
+def share_authority(site: str, source: str) -> Generator[StringCommand]:
     """Copy the CA files from ``source`` through the controller's memory to this machine."""
     pki = quiet.read_quietly(
         inventory.get_host(source), f"tar -c -C /etc/kubernetes/pki {SHARED_PKI} | base64"
@@ -156,20 +156,20 @@ def start_node(
     before_api: str = "",
     on_failure: Sequence[Condition] = (),
     finalize: bool = True,
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """See :func:`start_script`. ``on_failure``: conditions that the post-mortem then checks."""
     script = start_script(first, endpoint, before_api, finalize)
     yield StringCommand(post_mortem.with_post_mortem(script, on_failure))
 
 
 @operation()
-def start_control_plane() -> Generator[StringCommand, None, None]:
+def start_control_plane() -> Generator[StringCommand]:
     """Start API server, controller manager and scheduler on a machine whose etcd is a voter."""
     yield StringCommand(step_script(f"kubeadm init phase control-plane all --config {CONFIG}"))
 
 
 @operation()
-def record_configuration() -> Generator[StringCommand, None, None]:
+def record_configuration() -> Generator[StringCommand]:
     """Upload kubeadm's configuration to a new cluster.
 
     This comes before all requests by admin.conf, which has no rights at first: a phase of kubeadm
@@ -181,7 +181,7 @@ def record_configuration() -> Generator[StringCommand, None, None]:
 
 
 @operation()
-def record_cluster(site: str, addons: tuple[str, ...]) -> Generator[StringCommand, None, None]:
+def record_cluster(site: str, addons: tuple[str, ...]) -> Generator[StringCommand]:
     """Upload kubeadm's other records, install the addons, and record the machine as a member."""
     yield StringCommand(
         step_script(
@@ -198,9 +198,7 @@ def record_cluster(site: str, addons: tuple[str, ...]) -> Generator[StringComman
 
 
 @operation()
-def record_member(
-    site: str, address: str, upload: bool = True
-) -> Generator[StringCommand, None, None]:
+def record_member(site: str, address: str, upload: bool = True) -> Generator[StringCommand]:
     """Record a new control plane in the cluster and on the machine itself.
 
     From now on its kubelet uses the machine's own API server, see :func:`kubelet_asks`.
@@ -222,9 +220,7 @@ def record_member(
 
 
 @operation()
-def offer_token(
-    token_id: str, documents: Callable[[], str]
-) -> Generator[StringCommand, None, None]:
+def offer_token(token_id: str, documents: Callable[[], str]) -> Generator[StringCommand]:
     """Create this run's bootstrap token. It comes by standard input, never in argv.
 
     The machine first stores the token's id, its public half: if this run is killed, the next one
@@ -243,7 +239,7 @@ def offer_token(
 
 
 @operation()
-def withdraw_tokens() -> Generator[StringCommand, None, None]:
+def withdraw_tokens() -> Generator[StringCommand]:
     """Delete every bootstrap token that this run or a killed run has created here.
 
     They expire after an hour in any case.
@@ -266,7 +262,7 @@ def await_signature(api: str) -> str:
 @operation()
 def join_worker(
     site: str, documents: Callable[[], str], on_failure: Sequence[Condition] = (), api: str = ""
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """Join a worker by TLS bootstrap. ``documents`` returns the JoinConfiguration during the run.
 
     An unfinished worker starts again from the beginning: it has run no pods yet.
@@ -305,7 +301,7 @@ def read_encryption_key(plane: Host, file: str = ENCRYPTION) -> str:
     try:
         providers = [p for r in yaml.safe_load(text)["resources"] for p in r["providers"]]
         (key,) = (str(p["secretbox"]["keys"][0]["secret"]) for p in providers if "secretbox" in p)
-    except (yaml.YAMLError, LookupError, TypeError, ValueError):
+    except yaml.YAMLError, LookupError, TypeError, ValueError:
         # "from None": the text of the cause may contain the key
         raise DeployError(f"{plane.name}: {file} is damaged; replace it by a copy "
                           "from another control plane") from None  # fmt: skip

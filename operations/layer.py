@@ -126,7 +126,7 @@ def _write_record(layer: Layer) -> str:
 @operation()
 def apply_layer(
     layer: Layer, known: LayerState | None = None, placed: bool = False
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """Make the machine's files and services equal to ``layer``.
 
     ``known``: its state, if that need not be read again (``Run.never_applied``).
@@ -149,7 +149,7 @@ def apply_layer(
 
 
 @operation()
-def place_layers(layers: Sequence[Layer]) -> Generator[StringCommand, None, None]:
+def place_layers(layers: Sequence[Layer]) -> Generator[StringCommand]:
     """See :func:`place_script`. :func:`apply_layer` must follow for each layer."""
     yield StringCommand(place_script(layers), _stdin=pack_documents(_joined(layers).documents))
 
@@ -157,7 +157,7 @@ def place_layers(layers: Sequence[Layer]) -> Generator[StringCommand, None, None
 @operation()
 def rewrite_layers(
     layers: list[Layer], states: Mapping[str, LayerState]
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """Write files and records of layers that need no activation; ``states`` by their names."""
     host.log(f"same settings, no restart: {', '.join(layer.name for layer in layers)}")
     for layer in layers:
@@ -169,7 +169,7 @@ def rewrite_layers(
 
 
 @operation()
-def apply_when_known(layer: Callable[[], Layer]) -> Generator[StringCommand, None, None]:
+def apply_when_known(layer: Callable[[], Layer]) -> Generator[StringCommand]:
     """As :func:`apply_layer`, for a layer that depends on the result of an earlier step."""
     yield from apply_layer._inner(layer())
 

@@ -62,7 +62,7 @@ class Hold:
                 for line in self.answers:
                     if line.strip() == str(self._beats):
                         return True
-            except (OSError, SSHException):
+            except OSError, SSHException:
                 pass
             return False
 

@@ -26,7 +26,7 @@ FRESH_S = 30  # a person may take much longer to confirm a plan
 @operation()
 def set_objects(
     manifests: Sequence[dict[str, Any]], names: Sequence[str], are_current: Callable[[], bool]
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """Apply the manifests on a control plane; without any, delete the objects with these names.
 
     .. code:: python
@@ -92,7 +92,7 @@ def _replaced(objects: Mapping[str, Sequence[Change]]) -> Iterator[str]:
 @operation()
 def repair_objects(
     sources: Sources, names: Sequence[str], seconds: int, created: bool = False
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """Make the objects of the sources with these ``names`` what the deploy has applied. The host is
     a control plane. ``created``: an earlier step creates those that a plan finds missing.
 

@@ -63,19 +63,19 @@ def record_command(request: Request, sudo: bool) -> StringCommand:
 
 
 @operation()
-def restart_unit(unit: str) -> Generator[StringCommand, None, None]:
+def restart_unit(unit: str) -> Generator[StringCommand]:
     """Restart a unit, whose own file may have changed too."""
     yield StringCommand(step_script("systemctl daemon-reload", f"systemctl restart {quote(unit)}"))
 
 
 @operation()
-def require_reboot() -> Generator[StringCommand, None, None]:
+def require_reboot() -> Generator[StringCommand]:
     """Ask for a reboot in the way in which Debian's packages do."""
     yield StringCommand(step_script(f"touch {REQUIRED}"))
 
 
 @operation()
-def remove_records(records: Sequence[str]) -> Generator[StringCommand, None, None]:
+def remove_records(records: Sequence[str]) -> Generator[StringCommand]:
     """End the requests, after the machine has passed its gate."""
     files = (f"{FOLDER}/{record}" for record in records)
     yield StringCommand(step_script(join(["rm", "-f", *files])))

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Container, Sequence
 from dataclasses import dataclass
 from inspect import signature
-from typing import Any, Generic, TypeVar
+from typing import Any, TypeVar
 
 from pyinfra import host, state
 
@@ -61,7 +61,7 @@ class Part:
 
 
 @dataclass(frozen=True)
-class Phase(Generic[T]):
+class Phase[T]:
     """Phases with the same ``title`` are one for the person who watches."""
 
     title: str
@@ -89,7 +89,7 @@ def phase(
     return lambda steps: phase_of(title, Part(steps, on, when=when, after=after))
 
 
-def perform(phases: Sequence[Phase[T]], shared: T, machine: Machine) -> None:
+def perform[T](phases: Sequence[Phase[T]], shared: T, machine: Machine) -> None:
     """Plan the steps of ``machine``."""
     finished = False
     parts = [(one.title, steps) for one in phases for steps in one.parts or (one.steps,)]
@@ -122,7 +122,7 @@ def title_of(op_hash: str) -> str:
     return _titles.get(op_hash, "")
 
 
-def take_turns(
+def take_turns[T](
     what: str, targets: Sequence[Machine], steps: Steps[T], shared: T, machine: Machine
 ) -> None:
     """``steps`` on one of ``targets`` at a time, each in a stage of its own."""

@@ -101,7 +101,7 @@ class Clock(BaseStateCallback):
 def _read_stages(file: Path) -> dict[str, float]:
     try:
         data = dict(json.loads(file.read_text()))
-    except (OSError, ValueError, TypeError):  # no run yet, or the file is incomplete
+    except OSError, ValueError, TypeError:  # no run yet, or the file is incomplete
         return {}
     formats.require_known(data, file)
     return dict(data.get("stages", {}))

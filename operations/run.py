@@ -131,7 +131,7 @@ class Run:
         return state if state and layer.documents and not state.applied else None
 
 
-T = TypeVar("T")
+T = TypeVar("T")  # a released name
 _turn = RLock()
 
 
@@ -153,7 +153,7 @@ def once(decide: Callable[[Run], None]) -> Callable[[Run], None]:
     return first
 
 
-def ask_all(hosts: list[Host], ask: Callable[[Host], T]) -> dict[str, T]:
+def ask_all[T](hosts: list[Host], ask: Callable[[Host], T]) -> dict[str, T]:
     """The result of ``ask`` for each host; all at the same time, except with ``--parallel 1``.
 
     Raises DeployError with the faults of all hosts that failed.

@@ -18,7 +18,7 @@ STEPS: set[str] = set()  # pyinfra's hashes of stages
 
 @noted_in(STEPS)
 @operation()
-def note_stage() -> Generator[StringCommand, None, None]:
+def note_stage() -> Generator[StringCommand]:
     """Wait for all machines; change nothing on them.
 
     .. code:: python

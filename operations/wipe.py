@@ -70,6 +70,6 @@ def _delete_layers(*names: str) -> str:
 
 
 @operation()
-def reset_machine() -> Generator[StringCommand, None, None]:
+def reset_machine() -> Generator[StringCommand]:
     """See :func:`reset_script`."""
     yield StringCommand(reset_script())

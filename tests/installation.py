@@ -46,7 +46,7 @@ class Installation:
         uv("export", "--frozen", "--all-extras", "--no-emit-project", "--no-hashes", "-o", locked)
         uv(
             *("tool", "install", f"x99-homelab{extra} @ {url}", "--constraints", locked),
-            *("--python", "/usr/bin/python3"),  # Debian's, as a user has it
+            *("--python", "3.15"),
             UV_TOOL_DIR=str(self.tools), UV_TOOL_BIN_DIR=str(self.bin),
         )  # fmt: skip
         collection.extend_to(self.tools / "x99-homelab/bin/python")

@@ -64,8 +64,6 @@ jobs:
     steps:
       - *checkout
       - run: ./nox -s portable
-        env:
-          NOXFORCEPYTHON: "3.14" # the runner's own may be newer than the lock file's wheels
 
   vms:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

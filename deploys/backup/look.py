@@ -59,5 +59,5 @@ def ask(machine: str, script: str, stdin: str = "") -> Any:
         if not status:
             raise Failure(f"{machine}: {output.stderr}")
         return json.loads(output.stdout)
-    except (TimeoutError, ValueError):
+    except TimeoutError, ValueError:
         raise Failure(f"{machine}: no answer") from None

@@ -14,7 +14,7 @@ from operations.wipe import BEGIN, WIPE
 
 
 @operation()
-def begin(snapshot: str, record: str) -> Generator[StringCommand, None, None]:
+def begin(snapshot: str, record: str) -> Generator[StringCommand]:
     """Write the backup's id into the file ``record``."""
     yield StringCommand(f"mkdir -p $(dirname {record}) && echo {shlex.quote(snapshot)} > {record}")
 
@@ -22,7 +22,7 @@ def begin(snapshot: str, record: str) -> Generator[StringCommand, None, None]:
 @operation()
 def read_backup(
     script: str, then: Callable[[], None], flags: str
-) -> Generator[StringCommand | FunctionCommand, None, None]:
+) -> Generator[StringCommand | FunctionCommand]:
     """Run the script that reads the backup, then ``then`` on the controller.
 
     The next step wipes the cluster. So the machine first records this restore's ``flags``: a deploy
@@ -34,13 +34,13 @@ def read_backup(
 
 
 @operation()
-def wipe_cluster() -> Generator[StringCommand, None, None]:
+def wipe_cluster() -> Generator[StringCommand]:
     """Delete the cluster from the machine, but not what the deploy has configured on it."""
     yield StringCommand(step_script(BEGIN, WIPE))
 
 
 @operation()
-def forget_nodes(keep: Sequence[str], token: str) -> Generator[StringCommand, None, None]:
+def forget_nodes(keep: Sequence[str], token: str) -> Generator[StringCommand]:
     """Delete all nodes except ``keep``, and all bootstrap tokens except that with the id ``token``.
 
     In the backup the nodes are Ready, and kubeadm refuses to join a machine whose node is Ready.
@@ -57,13 +57,13 @@ def forget_nodes(keep: Sequence[str], token: str) -> Generator[StringCommand, No
 
 
 @operation()
-def pin_backup(make: Callable[[], bool]) -> Generator[FunctionCommand, None, None]:
+def pin_backup(make: Callable[[], bool]) -> Generator[FunctionCommand]:
     """Run ``make`` on the controller; the step fails if it returns False."""
     # pyinfra looks at the result only of a function with these two parameters
     yield FunctionCommand(lambda state, host: make(), [], {})
 
 
 @operation()
-def finish(record: str) -> Generator[StringCommand, None, None]:
+def finish(record: str) -> Generator[StringCommand]:
     """Delete the file of :func:`begin`."""
     yield StringCommand(f"rm -f {record}")

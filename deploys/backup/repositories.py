@@ -33,7 +33,7 @@ class Status(FactBase[list[str]]):
 
 
 @operation()
-def make(kind: str, is_new: bool) -> Generator[StringCommand, None, None]:
+def make(kind: str, is_new: bool) -> Generator[StringCommand]:
     """Make the repository if it is missing. A server that is down stops no repair of the cluster.
 
     ``is_new``: this machine has had no backup so far.
@@ -56,7 +56,7 @@ def make(kind: str, is_new: bool) -> Generator[StringCommand, None, None]:
 @operation()
 def save(
     kind: str, backup: str, changed: bool, files: Callable[[], Layer]
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """Run the command ``backup``, unless a deploy has done so for this repository.
 
     ``changed``: this run changes the programs or the cluster. ``files``: the plan is made before

@@ -51,9 +51,7 @@ def _several(holders: list[str], vip: str) -> str:
 
 @noted_in(gate.STEPS)
 @operation()
-def require_one_holder(
-    vip: str, speaker: str, surveyed: list[str]
-) -> Generator[FunctionCommand, None, None]:
+def require_one_holder(vip: str, speaker: str, surveyed: list[str]) -> Generator[FunctionCommand]:
     """Fail if several machines still hold the VIP after :data:`SECONDS`; changes nothing.
 
     Call it on every machine, so that it follows their earlier steps. Only ``speaker`` asks. The

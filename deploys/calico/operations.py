@@ -22,7 +22,7 @@ APPLY = f"--server-side --force-conflicts --field-manager={DEPLOY} -f -"
 
 
 @operation()
-def install(site: Site) -> Generator[StringCommand, None, None]:
+def install(site: Site) -> Generator[StringCommand]:
     """Apply the manifests, unless the API says that this would change nothing."""
     file = derived.out_folder(site) / calico.MANIFESTS.install[0].target
     # a plan has not fetched them
@@ -43,7 +43,7 @@ def _is_applied(text: str) -> bool:
 
 
 @operation()
-def delete_objects() -> Generator[StringCommand, None, None]:
+def delete_objects() -> Generator[StringCommand]:
     """The host is a control plane."""
     script = shell.script(
         "deploys/calico/programs/delete.sh", kubectl=KUBECTL, label=documents.LABEL
@@ -52,6 +52,6 @@ def delete_objects() -> Generator[StringCommand, None, None]:
 
 
 @operation()
-def clean_node() -> Generator[StringCommand, None, None]:
+def clean_node() -> Generator[StringCommand]:
     """After :func:`delete_objects`, when kubelet may not have stopped Calico's pod yet."""
     yield StringCommand(step_script(shell.script("deploys/calico/programs/stop.sh"), WIPE_CALICO))

@@ -16,14 +16,14 @@ from operations.step import step_script
 
 
 @operation()
-def renew_control_plane() -> Generator[StringCommand, None, None]:
+def renew_control_plane() -> Generator[StringCommand]:
     """Run the script of the nightly timer, which can't run during a deploy. It waits until etcd has
     all members again, so all control planes must run it at the same time."""
     yield StringCommand(SCRIPT)
 
 
 @operation()
-def approve_serving() -> Generator[StringCommand, None, None]:
+def approve_serving() -> Generator[StringCommand]:
     """Start the timer's job, and do not wait: the health gate checks the result."""
     yield StringCommand(f"systemctl start --no-block {JOB.name}.service")
 
@@ -44,7 +44,7 @@ def renew_kubelet_script(server: str) -> str:
 
 
 @operation()
-def renew_kubelet(node: str, signer: str, server: str) -> Generator[StringCommand, None, None]:
+def renew_kubelet(node: str, signer: str, server: str) -> Generator[StringCommand]:
     """Sign a client certificate for the kubelet of ``node`` on the control plane ``signer``.
 
     The key passes through the controller's memory, as the CA's own key does when a control plane

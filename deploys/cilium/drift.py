@@ -68,7 +68,7 @@ def _of_mesh_ca(view: View, stored: Mapping[str, str] | None) -> Iterator[Findin
         return
     try:
         end = x509.load_pem_x509_certificate(stored["ca.crt"].encode()).not_valid_after_utc
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         yield Finding("cilium.config", CLUSTER, MESH_CA, "the mesh's CA", "no certificate")
         return
     if end - view.now < timedelta(days=365):

@@ -61,7 +61,7 @@ def parse(text: bytes, where: object) -> CA:
     try:
         certificate = x509.load_pem_x509_certificate(text)
         key = serialization.load_pem_private_key(text, None)
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         raise ValueError(f"{where} is no certificate with its key") from None
     if not isinstance(key, Key) or key.public_key() != certificate.public_key():
         raise ValueError(f"{where} has a key that does not belong to its certificate")

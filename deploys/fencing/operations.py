@@ -41,12 +41,12 @@ def remove_script(with_records: bool) -> str:
 
 
 @operation()
-def remove(with_records: bool) -> Generator[StringCommand, None, None]:
+def remove(with_records: bool) -> Generator[StringCommand]:
     """Delete the service and the passwords; on a control plane, also the records in the cluster."""
     yield StringCommand(remove_script(with_records))
 
 
 @operation()
-def forget() -> Generator[StringCommand, None, None]:
+def forget() -> Generator[StringCommand]:
     """Delete the records in the cluster, so that each switch needs a new drill."""
     yield StringCommand(step_script(FORGET))

@@ -108,7 +108,9 @@ def ruleset(site: Site, machine: Machine) -> str:
     table = [port for port in ports(site, machine) if port.protocol in MATCH]
     used = dict.fromkeys(name for port in table for name in sorted(port.sources))
     used |= dict.fromkeys(("nodes", "pods", *PEERS))
-    known = {name: addresses(site, name) for name in used if name not in ("world", "local")}
+    known: dict[Source, tuple[str, ...]] = {
+        name: addresses(site, name) for name in used if name not in ("world", "local")
+    }
     allowed = "".join(
         _rule(port, source)
         for port in table

@@ -20,7 +20,7 @@ from operations.remote import run_script
 @operation()
 def apply_firewall(
     layer: Layer, known: LayerState | None = None
-) -> Generator[StringCommand | FunctionCommand, None, None]:
+) -> Generator[StringCommand | FunctionCommand]:
     """Load the rules on trial, log in again, then confirm; else the machine rolls them back."""
     if commands := list(layers.apply_layer._inner(layer, known)):
         yield from commands

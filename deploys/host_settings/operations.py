@@ -22,7 +22,7 @@ def apply(
     secrets: tuple[Document, ...],
     reasons: list[str],
     declared: Host | None = None,
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """``prepare``: :func:`deploys.host_settings.documents.prepare_script` of ``declared``."""
     if declared:
         _announce(declared)
@@ -32,14 +32,14 @@ def apply(
 
 
 @operation()
-def remove() -> Generator[StringCommand, None, None]:
+def remove() -> Generator[StringCommand]:
     """See :func:`deploys.host_settings.documents.remove_script`."""
     _announce(None)
     yield StringCommand(remove_script())
 
 
 @operation()
-def unmount() -> Generator[StringCommand, None, None]:
+def unmount() -> Generator[StringCommand]:
     """See :func:`deploys.host_settings.mounts.remove_script`."""
     yield StringCommand(mounts.remove_script())
 

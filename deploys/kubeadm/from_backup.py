@@ -29,6 +29,6 @@ def renew_secrets_script() -> str:
 
 
 @operation()
-def renew_secrets(script: str) -> Generator[StringCommand, None, None]:
+def renew_secrets(script: str) -> Generator[StringCommand]:
     """Run the script that writes all Secrets again."""
     yield StringCommand(step_script(AGAIN, script))

@@ -15,9 +15,7 @@ from operations.takeover import Takeover, require_successor
 
 
 @operation()
-def drain_node(
-    node: str, seconds: int = 120, budgets: bool = True
-) -> Generator[StringCommand, None, None]:
+def drain_node(node: str, seconds: int = 120, budgets: bool = True) -> Generator[StringCommand]:
     """Evict the node's pods. If their disruption ``budgets`` forbid it, it stays in service."""
     script = shell.script(
         "deploys/kubeadm/programs/membership_drain.sh",
@@ -45,7 +43,7 @@ def give_away_script(site: str, address: str) -> str:
 @operation()
 def give_away(
     site: str, address: str, takeover: Takeover | None = None
-) -> Generator[FunctionCommand | StringCommand, None, None]:
+) -> Generator[FunctionCommand | StringCommand]:
     """See :func:`give_away_script`."""
     yield from require_successor(takeover)
     yield StringCommand(give_away_script(site, address))
@@ -66,13 +64,13 @@ def remove_member_script(machine: str, address: str) -> str:
 
 
 @operation()
-def remove_member(machine: str, address: str) -> Generator[StringCommand, None, None]:
+def remove_member(machine: str, address: str) -> Generator[StringCommand]:
     """See :func:`remove_member_script`."""
     yield StringCommand(remove_member_script(machine, address))
 
 
 @operation()
-def delete_node(node: str) -> Generator[StringCommand, None, None]:
+def delete_node(node: str) -> Generator[StringCommand]:
     """Delete the node from the API; controllers then replace its pods on other nodes."""
     delete = f"again {OWN_KUBECTL} delete node {node} --ignore-not-found"
     yield StringCommand(step_script(AGAIN, delete))

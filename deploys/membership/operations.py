@@ -22,19 +22,19 @@ def record_script(identity: Identity) -> str:
 
 
 @operation()
-def record(identity: Identity) -> Generator[StringCommand, None, None]:
+def record(identity: Identity) -> Generator[StringCommand]:
     """Replace the machine's record."""
     yield StringCommand(record_script(identity))
 
 
 @operation()
-def restart_kubelet() -> Generator[StringCommand, None, None]:
+def restart_kubelet() -> Generator[StringCommand]:
     """kubelet registers its node only when it starts. Static pods keep running."""
     yield StringCommand(step_script("systemctl restart kubelet"))
 
 
 @operation()
-def mark_control_plane() -> Generator[StringCommand, None, None]:
+def mark_control_plane() -> Generator[StringCommand]:
     """The labels and the taint of a control plane come from kubeadm, not from kubelet."""
     mark = f"again kubeadm init phase mark-control-plane --config {CONFIG}"
     yield StringCommand(step_script(AGAIN, mark))

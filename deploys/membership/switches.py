@@ -29,7 +29,7 @@ def switched(settings: str) -> set[str]:
     """
     try:
         return set(json.loads(settings)["switches"])
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         return set()
 
 

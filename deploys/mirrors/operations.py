@@ -16,6 +16,6 @@ def remove_script() -> str:
 
 
 @operation()
-def remove() -> Generator[StringCommand, None, None]:
+def remove() -> Generator[StringCommand]:
     """Delete what the deploy has written, and leave the owner's files in the same folders."""
     yield StringCommand(remove_script())

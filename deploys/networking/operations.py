@@ -76,7 +76,7 @@ def _add(archive: tarfile.TarFile, name: str, text: str, mode: int) -> None:
 
 
 @operation()
-def try_out(trial: Trial) -> Generator[StringCommand | FunctionCommand, None, None]:
+def try_out(trial: Trial) -> Generator[StringCommand | FunctionCommand]:
     """Apply ``trial.layer``, and keep it if the machine and the controller can prove it.
 
     Else the step fails with the check that failed, and the machine restores its old network.

@@ -59,7 +59,7 @@ def missing_key(file: str) -> str:
 
 
 @operation()
-def share_deploy_key(url: str, file: str) -> Generator[StringCommand | FunctionCommand, None, None]:
+def share_deploy_key(url: str, file: str) -> Generator[StringCommand | FunctionCommand]:
     """Give Argo CD the key in ``file``. A workstation without that file gets the cluster's key."""
     key = read_key(file)
     try:
@@ -107,7 +107,7 @@ def with_host_keys(known: str, server: Server, keys: Sequence[str]) -> str | Non
 
 
 @operation()
-def set_host_keys(server: Server, keys: Sequence[str]) -> Generator[StringCommand, None, None]:
+def set_host_keys(server: Server, keys: Sequence[str]) -> Generator[StringCommand]:
     """Put the keys into Argo CD's known_hosts, beside those of other hosts."""
     try:
         text = with_host_keys(quiet.read_quietly(host, READ_HOSTS), server, keys)

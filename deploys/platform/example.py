@@ -43,7 +43,7 @@ def answers() -> Condition:
 
 
 @operation()
-def save(folder: Path) -> Generator[StringCommand | FunctionCommand, None, None]:
+def save(folder: Path) -> Generator[StringCommand | FunctionCommand]:
     """Write the files of :mod:`homelab.example` into ``folder``, or remove them."""
     try:
         said = quiet.read_quietly(host, script()).strip()

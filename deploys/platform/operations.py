@@ -38,7 +38,7 @@ AGE_KEY = (
 @operation()
 def install(
     manifests: Pinned, folder: str, valkey: str = ""
-) -> Generator[StringCommand | FunctionCommand, None, None]:
+) -> Generator[StringCommand | FunctionCommand]:
     """Install Argo CD unless a deploy has done it before. ``folder``: the controller's, for the
     manifests, which a control plane receives by standard input. ``valkey``: another tag of its
     image than the starter's.
@@ -72,7 +72,7 @@ def install(
 
 
 @operation()
-def keep_password(file: Path) -> Generator[StringCommand | FunctionCommand, None, None]:
+def keep_password(file: Path) -> Generator[StringCommand | FunctionCommand]:
     """Copy the password of the user ``admin`` to the controller, readable by its user alone.
 
     A person may change the password and delete the Secret; then there is nothing to copy.
@@ -93,7 +93,7 @@ def keep_password(file: Path) -> Generator[StringCommand | FunctionCommand, None
 
 
 @operation()
-def share_age_key(file: Path) -> Generator[StringCommand | FunctionCommand, None, None]:
+def share_age_key(file: Path) -> Generator[StringCommand | FunctionCommand]:
     """Give the cluster and this controller the same age key, for the Secrets in Git.
 
     ``file`` is like one of ``age-keygen``. If neither has a key, the operation makes one. If both

@@ -150,7 +150,7 @@ def _public(key: str) -> str:
     for load in (serialization.load_ssh_private_key, serialization.load_pem_private_key):
         try:
             public = load(key.encode(), None).public_key()
-        except (ValueError, TypeError, UnsupportedAlgorithm):
+        except ValueError, TypeError, UnsupportedAlgorithm:
             continue
         form = serialization.Encoding.OpenSSH, serialization.PublicFormat.OpenSSH
         return public.public_bytes(*form).decode()

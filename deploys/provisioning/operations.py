@@ -24,7 +24,7 @@ from operations.remote import run_script
 from operations.step import step_script
 
 STEP_S = 1800
-Commands = Generator[StringCommand | FunctionCommand, None, None]
+Commands = Generator[StringCommand | FunctionCommand]
 
 
 @operation()

@@ -16,7 +16,7 @@ _WRITE = 'while read -r file secret; do echo "$secret" >.new; sync .new; mv -f .
 
 
 @operation()
-def set_secret(secret: Callable[[], str]) -> Generator[StringCommand, None, None]:
+def set_secret(secret: Callable[[], str]) -> Generator[StringCommand]:
     """Give the machine a new secret, and let its units start again if it was removed."""
     script = step_script(
         f"systemctl stop {REMOVAL_SERVICE} 2>/dev/null || :",  # it may be about to write the mark
@@ -30,7 +30,7 @@ def set_secret(secret: Callable[[], str]) -> Generator[StringCommand, None, None
 
 
 @operation()
-def start_kubelet() -> Generator[StringCommand, None, None]:
+def start_kubelet() -> Generator[StringCommand]:
     """Start the kubelet of a member."""
     yield StringCommand(step_script("systemctl start kubelet"))
 
@@ -38,7 +38,7 @@ def start_kubelet() -> Generator[StringCommand, None, None]:
 @operation()
 def change_lists(
     add: Callable[[], dict[str, str]], delete: Sequence[str]
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """Write secrets on a control plane, by file name. It deletes last, so a kill loses none."""
     script = step_script(_ENTER, _WRITE, shlex.join(["rm", "-f", *delete]))
     lines = "".join(f"{file} {secret}\n" for file, secret in add().items())

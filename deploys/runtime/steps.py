@@ -79,7 +79,7 @@ def run_runtime(run: Run, machine: Machine) -> None:
 
 
 @operation()
-def restart_runtime(service: str) -> Generator[StringCommand, None, None]:
+def restart_runtime(service: str) -> Generator[StringCommand]:
     """Start the installed program in place of the one that runs."""
     yield StringCommand(step_script(f"systemctl restart {service}"))
 

@@ -21,12 +21,12 @@ def prune_script(keep: Sequence[str]) -> str:
 
 
 @operation()
-def prune(keep: Sequence[str]) -> Generator[StringCommand, None, None]:
+def prune(keep: Sequence[str]) -> Generator[StringCommand]:
     """See :func:`prune_script`."""
     yield StringCommand(prune_script(keep))
 
 
 @operation()
-def remove() -> Generator[StringCommand, None, None]:
+def remove() -> Generator[StringCommand]:
     """Delete the layer's file and record. The programs stay."""
     yield StringCommand(step_script(f"rm -f {APPLIED}/{LAYER} {LIST}"))

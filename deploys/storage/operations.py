@@ -32,7 +32,7 @@ def rest_script() -> str:
 
 
 @operation()
-def rest() -> Generator[FunctionCommand, None, None]:
+def rest() -> Generator[FunctionCommand]:
     """A failure is only a warning: a broken cluster must go off too."""
     yield FunctionCommand(_rest, [], {})
 
@@ -59,6 +59,6 @@ def remove_script() -> str:
 
 
 @operation()
-def remove() -> Generator[StringCommand, None, None]:
+def remove() -> Generator[StringCommand]:
     """See :func:`remove_script`. Ceph keeps the disks that it has."""
     yield StringCommand(remove_script())

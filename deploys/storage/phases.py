@@ -69,7 +69,7 @@ def _problems(run: Run, name: str) -> list[Problem]:
     text = ask(name, "read its disks", program.command("contents", *new))
     try:
         found = disks.parse(text)
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         raise DeployError(f"{name}: {text[:80]!r} is no list of its disks") from None
     return [*disks.problems(view, found, new), *disks.memory(view)]
 

@@ -43,7 +43,7 @@ def grant_script(machine: Machine) -> str:
 
 
 @operation()
-def grant(machine: Machine, speaker: str) -> Generator[FunctionCommand, None, None]:
+def grant(machine: Machine, speaker: str) -> Generator[FunctionCommand]:
     """Copy the machine's token from the control plane ``speaker``, through memory only."""
     yield FunctionCommand(_grant, [machine, speaker], {})
 
@@ -77,7 +77,7 @@ def revoke_script(machine: str) -> str:
 
 
 @operation()
-def revoke(machine: str) -> Generator[StringCommand, None, None]:
+def revoke(machine: str) -> Generator[StringCommand]:
     """On a control plane: delete a machine's request and token, and the Lease if it holds that."""
     yield StringCommand(revoke_script(machine))
 
@@ -95,7 +95,7 @@ def remove_script() -> str:
 
 
 @operation()
-def remove(speaker: str) -> Generator[FunctionCommand | StringCommand, None, None]:
+def remove(speaker: str) -> Generator[FunctionCommand | StringCommand]:
     """Delete all rights by the control plane ``speaker``, then this machine's timers."""
     delete = f"again {OWN_KUBECTL} delete namespace {NAMESPACE} --ignore-not-found --wait=false"
     yield FunctionCommand(run_on, [speaker, step_script(AGAIN, delete), REQUESTS_S], {})

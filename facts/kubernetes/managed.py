@@ -43,7 +43,7 @@ def parse(output: list[str]) -> Managed:
         return ManagedObjects.default()
     names = (*managed_names.LISTS, "releases")
     unread = {name: why for name in names if (why := replies[name].failure)}
-    read = {name: [] if name in unread else replies[name].json() for name in names}
+    read: dict[str, Any] = {name: [] if name in unread else replies[name].json() for name in names}
     found = [
         Inventory(FLUX, (item["metadata"]["namespace"],), tuple(inventory_of(item)))
         for name in managed_names.INVENTORIES

@@ -83,7 +83,7 @@ def recorded(survey: Survey) -> Identity | None:
         )
         box = data["hardware"]
         hardware = Hardware(str(box["product_uuid"]), tuple(map(str, box["macs"])))
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         return None
     return Identity(member, hardware, tuple(machines), data.get("had_health_check") is True)
 

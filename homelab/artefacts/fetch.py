@@ -34,7 +34,7 @@ FIX = "run the same command again"
 TEMPORARY = (urllib.error.URLError, ConnectionError, TimeoutError, http.client.HTTPException)
 UNREACHABLE = (errno.ENETDOWN, errno.ENETUNREACH, errno.EHOSTUNREACH)  # e.g. no link
 NOT_YET_VALID, EXPIRED = 9, 10  # X509_V_ERR_CERT_… of OpenSSL's x509_vfy.h
-T = TypeVar("T")
+T = TypeVar("T")  # a released name
 OnBytes = Callable[[int], None]
 _thread = threading.local()
 
@@ -96,7 +96,7 @@ def read_body(source: http.client.HTTPResponse) -> bytes:
     return b"".join(read_chunks(source))
 
 
-def retry(what: str, attempt: Callable[[], T], pauses: tuple[float, ...] = PAUSES) -> T:
+def retry[T](what: str, attempt: Callable[[], T], pauses: tuple[float, ...] = PAUSES) -> T:
     """Run ``attempt``, and again after a pause while its error may be temporary.
 
     Raises ArtefactError for a permanent error, and after the last retry.

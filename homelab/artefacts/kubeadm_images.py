@@ -47,6 +47,6 @@ def list_images(program: Path, version: str) -> dict[str, str] | None:
     argv += [f"--image-repository={REGISTRY}"]
     try:
         done = subprocess.run(argv, capture_output=True, text=True, timeout=TIMEOUT, check=True)
-    except (OSError, subprocess.SubprocessError):
+    except OSError, subprocess.SubprocessError:
         return None
     return dict(line.rsplit(":", 1) for line in done.stdout.split() if ":" in line)

@@ -57,7 +57,7 @@ def _architecture(config: BinaryIO) -> object:
     config.seek(0)
     try:
         return json.load(config)["architecture"]
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         return None
 
 

@@ -80,6 +80,6 @@ class Verified:
     def _load(self) -> dict[str, str]:
         try:
             loaded = json.loads(self.file.read_text())
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return {}
         return loaded if isinstance(loaded, dict) else {}

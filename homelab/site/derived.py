@@ -251,7 +251,7 @@ def repository_server(repository: str) -> str:
     host = found["host"].lower().rstrip(".") if found else ""
     try:  # ssh also takes 0xc0a80a0e and 192.168.2574: inet_aton(3)
         return socket.inet_ntoa(socket.inet_aton(host))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return host
 
 

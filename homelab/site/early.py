@@ -51,7 +51,7 @@ def _is_site_file(argument: str) -> bool:
         text = read_text(argument) if argument.endswith(".py") else ""
     except TextFileError:
         return True  # so that it is refused with its cause
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
     return re.search(r"^_site\b.*=", text, re.MULTILINE) is not None
 

@@ -50,7 +50,7 @@ def read(folder: Path, names: Sequence[str], exit_code: int) -> Result:
     try:
         (suite,) = json.loads((folder / REPORT).read_text())
         specs, selected = suite["SpecReports"] or [], suite["PreRunStats"]["SpecsThatWillRun"]
-    except (OSError, ValueError, KeyError, TypeError):
+    except OSError, ValueError, KeyError, TypeError:
         return Result(folder, trouble=f"the tests wrote no report: {_last_words(folder / LOG)}")
     tests = [_outcome(spec) for spec in specs if spec["LeafNodeType"] == "It" and _has_run(spec)]
     found = Result(folder, tuple(sorted(tests, key=lambda test: test.name)))

@@ -159,7 +159,7 @@ def parse_run(text: str) -> Run:
     """Parse a run's JSON. Raises ValueError with the reason if it is no report."""
     try:
         raw = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise ValueError("no JSON") from None
     if not isinstance(raw, dict) or raw.get("schema") != SCHEMA:
         raise ValueError(f"its schema is not {SCHEMA}")
@@ -194,7 +194,7 @@ def _time(raw: Any) -> datetime:
         time = datetime.fromisoformat(raw)
         if time.tzinfo:
             return time.astimezone(UTC)
-    except (TypeError, ValueError, OverflowError):
+    except TypeError, ValueError, OverflowError:
         raise ValueError("an invalid time") from None
     raise ValueError("a time without a time zone")
 

@@ -18,5 +18,5 @@ def valid_until(site: Site) -> datetime | None:
         users = yaml.safe_load((derived.out_folder(site) / "admin.conf").read_bytes())["users"]
         texts = filter(None, (user["user"].get("client-certificate-data") for user in users))
         return min(x509.load_pem_x509_certificate(b64decode(t)).not_valid_after_utc for t in texts)
-    except (OSError, ValueError, LookupError, TypeError, AttributeError, yaml.YAMLError):
+    except OSError, ValueError, LookupError, TypeError, AttributeError, yaml.YAMLError:
         return None

@@ -29,5 +29,5 @@ def device(site: Site, machine: Machine) -> str | None:
         found = json.loads(_file(site, machine).read_text())
         is_same = machine.power and found["digest"] == power_switches.digest(machine)
         return str(found["device"]) if is_same else None
-    except (OSError, ValueError, LookupError, TypeError):
+    except OSError, ValueError, LookupError, TypeError:
         return None

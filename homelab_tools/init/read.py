@@ -146,8 +146,8 @@ def _box(said: Mapping[str, Answer]) -> Box:
 def _architecture(answer: Answer) -> Architecture:
     """Without dpkg it is no Debian, which the preflight says."""
     found = answer.output.strip() or "amd64"
-    known: Architecture
-    for known in get_args(Architecture):
+    architectures: tuple[Architecture, ...] = get_args(Architecture)
+    for known in architectures:
         if found == known:
             return known
     raise InitError(f"its architecture is {found!r:.20}. Install Debian for amd64 or arm64")

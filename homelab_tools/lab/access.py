@@ -45,7 +45,7 @@ class Settings:
         stored.write(path, {**asdict(self), "machines": listed, **more})
 
     @classmethod
-    def read(cls, path: Path) -> "Settings | None":
+    def read(cls, path: Path) -> Settings | None:
         """Read a lab's settings; None if there is no such lab."""
         if not path.exists():
             return None

@@ -93,7 +93,7 @@ def forecast(file: Path, created: float) -> str:
     try:
         if file.stat().st_mtime > created:
             return f"the last one took {json.loads(file.read_text())['total']:.0f} s"
-    except (OSError, ValueError, KeyError):  # never deployed, or the file is incomplete
+    except OSError, ValueError, KeyError:  # never deployed, or the file is incomplete
         pass
     return ON_FRESH_MACHINES
 

@@ -1,7 +1,7 @@
 """The lab's network namespace. It contains the lab's bridge, machines and controller only."""
 
 import contextlib
-import ctypes
+import os
 import subprocess
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -9,7 +9,6 @@ from pathlib import Path
 from homelab_tools.lab.shell import run
 
 RUN = Path("/run/netns")
-CLONE_NEWNET = 0x40000000
 
 
 def exists(name: str) -> bool:
@@ -73,14 +72,12 @@ def inside(name: str, argv: Sequence[str]) -> list[str]:
 
 
 def enter(namespace: Path) -> None:
-    """Move the calling thread, and the threads and processes that it starts, into a namespace.
-
-    Uses setns(2), because os.setns exists only from Python 3.12 on.
-    """
-    libc = ctypes.CDLL(None, use_errno=True)
+    """Move the calling thread, and the threads and processes that it starts, into a namespace."""
     with namespace.open() as file:
-        if libc.setns(file.fileno(), CLONE_NEWNET) != 0:
-            raise OSError(ctypes.get_errno(), f"can't enter {namespace}; are you root?")
+        try:
+            os.setns(file, os.CLONE_NEWNET)
+        except OSError as error:
+            raise OSError(error.errno, f"can't enter {namespace}; are you root?") from None
 
 
 @contextlib.contextmanager

@@ -39,5 +39,5 @@ def _resolve(server: str) -> Collection[str]:
         pass
     try:
         return {str(one[4][0]) for one in socket.getaddrinfo(server, None, socket.AF_INET)}
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         return ()

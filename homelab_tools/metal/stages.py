@@ -97,7 +97,7 @@ class Board:
         try:
             said = json.loads(datagram)
             mac, boot = re.fullmatch(MAC, said["mac"]), str(said["homelab-live"])
-        except (ValueError, LookupError, TypeError, RecursionError):
+        except ValueError, LookupError, TypeError, RecursionError:
             return
         if mac and boot and address != "0.0.0.0":  # a port that has no address yet
             self.note(mac[0], Stage.LIVE, address, boot)

@@ -78,7 +78,7 @@ class Terminal:
             # gevent's select: the heartbeats of the machines' locks go on while the user reads
             select.select([sys.stdin], [], [])
             answer = os.read(sys.stdin.fileno(), 4096)
-        except (OSError, termios.error):  # the terminal was closed
+        except OSError, termios.error:  # the terminal was closed
             return False
         if not answer.endswith(b"\n"):
             self.say("", err=True)

@@ -98,7 +98,7 @@ class Session:
             connection, self._connection = self._connection, None
             try:
                 connection.disconnect()
-            except (NetmikoBaseException, SSHException, OSError, EOFError, ValueError):
+            except NetmikoBaseException, SSHException, OSError, EOFError, ValueError:
                 return  # it was already closed
 
     def read(self, command: str) -> str:

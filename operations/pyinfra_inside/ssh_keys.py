@@ -92,7 +92,7 @@ class Agent(AgentSSH):
             try:
                 link.connect(self._path)
                 self._connect(link)  # type: ignore[attr-defined]
-            except (OSError, SSHException):  # the agent has ended
+            except OSError, SSHException:  # the agent has ended
                 link.close()
                 self.close()
         return self._conn is not None

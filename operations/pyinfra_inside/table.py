@@ -84,7 +84,8 @@ def refuse_untested() -> None:
     else:
         return
     fix = f"Install the toolkit again, so that it gets pyinfra{VERSIONS}"
-    sys.exit(f"error: {fault}. {fix}. With pipx: pipx reinstall x99-homelab")
+    pipx = "pipx reinstall --python python3.15 x99-homelab"
+    sys.exit(f"error: {fault}. {fix}. With pipx: {pipx}")
 
 
 def _is_missing(target: str) -> bool:
@@ -92,6 +93,6 @@ def _is_missing(target: str) -> bool:
         return False  # not in use, and its import would patch the standard library for gevent
     try:
         find(target)
-    except (ImportError, AttributeError):
+    except ImportError, AttributeError:
         return True
     return False

@@ -30,6 +30,7 @@ BOOT_S = 330.0  # the timer waits until a machine has booted
 HOME = "/home/vagrant"  # only this user may read this folder
 TOOLKIT = f"{HOME}/my lab, 100%"
 BUNDLE = f"{HOME}/bundle"
+PYTHON = f"{HOME}/python"
 STATE = "/var/lib/homelab-drift"
 CODE = ("homelab", "facts", "operations", "deploys", "homelab_tools", "inventories")
 # These packages are large and only needed for tests.
@@ -63,6 +64,7 @@ def worker(rig: Rig) -> Iterator[str]:
             f"""systemctl disable --now homelab-drift.timer
             systemctl stop homelab-drift.service; systemctl reset-failed homelab-drift.service
             cd {HOME} && rm -rf {shlex.quote(TOOLKIT)} units bundle .ssh/drift .ssh/known_hosts
+            rm -rf {PYTHON}
             rm -rf /etc/systemd/system/homelab-drift.* {STATE} /var/lib/private/homelab-drift
             systemctl daemon-reload; rm -f {HOME}/notify""",
         )
@@ -70,16 +72,19 @@ def worker(rig: Rig) -> Iterator[str]:
 
 
 def place(rig: Rig, name: str) -> None:
-    """Copies the code, this environment's packages for the machine's own Python, the key and the
-    host keys."""
-    version = rig.root(name, "python3 -c 'import sys; print(*sys.version_info[:2])'").split()
-    assert version == [str(part) for part in sys.version_info[:2]], "packages are of one version"
+    """Copies the code, this Python and its packages, the key and the host keys. Python lies in the
+    user's home, where uv installs it, because Debian's is too old."""
+    base, python = Path(sys.base_prefix), f"python{sysconfig.get_python_version()}"
+    libraries = [f"lib/{file.name}" for file in base.glob("lib/*.so*")]
+    copy(rig, name, base, [f"bin/{python}", f"lib/{python}", *libraries], PYTHON)
     packages = Path(sysconfig.get_path("purelib"))
     environment = f"{TOOLKIT}/.venv"
     copy(rig, name, REPO, CODE, TOOLKIT)
-    run_as_user(rig, name, f"python3 -m venv --without-pip {shlex.quote(environment)}")
+    run_as_user(
+        rig, name, f"{PYTHON}/bin/{python} -m venv --without-pip {shlex.quote(environment)}"
+    )
     wanted = [entry.name for entry in packages.iterdir() if entry.name not in LEFT_OUT]
-    into = f"{environment}/lib/python{'.'.join(version)}/site-packages"
+    into = f"{environment}/lib/{python}/site-packages"
     copy(rig, name, packages, wanted, into)
     run_as_user(rig, name, f"install -m 600 /dev/stdin {HOME}/.ssh/drift", ssh_key().read_text())
     addresses = " ".join(rig.address(node) for node in rig.nodes)
@@ -194,7 +199,7 @@ def test_the_service_can_access_only_what_it_needs(rig: Rig, worker: str) -> Non
     """The output of LOOK in the run before: systemd.exec(5) has the range of such user IDs."""
     user, *seen = rig.root(worker, f"cat {STATE}/seen").splitlines()
     assert 61184 <= int(user) <= 65519
-    assert sorted(seen) == sorted([Path(BUNDLE).name, Path(TOOLKIT).name])
+    assert sorted(seen) == sorted(Path(folder).name for folder in (BUNDLE, PYTHON, TOOLKIT))
 
 
 def test_the_timer_starts_the_service(rig: Rig, worker: str) -> None:

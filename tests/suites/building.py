@@ -30,6 +30,6 @@ def pytest_fixture_setup(
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
+def pytest_runtest_call(item: pytest.Item) -> Generator[None]:
     with pause() if item.path.name == FIRST_DEPLOY else nullcontext():
         return (yield)

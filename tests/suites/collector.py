@@ -154,7 +154,7 @@ class Collector:
             return None
         try:
             real = os.path.realpath(os.path.join(os.fsdecode(cwd or ""), given))
-        except (OSError, ValueError):  # the current folder was deleted, or it is no path
+        except OSError, ValueError:  # the current folder was deleted, or it is no path
             return None
         if found := IN_WHEEL.fullmatch(real):
             return found[1]

@@ -71,7 +71,7 @@ def module(path: str, content: bytes) -> Module | None:
     """None if it is no valid Python."""
     try:
         tree = ast.parse(content)
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         return None
     for node in ast.walk(tree):
         if isinstance(body := getattr(node, "body", None), list):

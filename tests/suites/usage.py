@@ -58,7 +58,7 @@ def decode(repo: Path, commit: str, text: str) -> dict[str, str]:
         version, *marks = zlib.decompress(base64.b64decode(text)).decode().split(",")
         if version == FORMAT and all(re.fullmatch(r"[*/]|[0-9a-f]*", mark) for mark in marks):
             return dict(zip(paths, marks, strict=True))
-    except (ValueError, zlib.error):
+    except ValueError, zlib.error:
         pass
     raise UnknownError("its record has an unknown format")
 

@@ -89,7 +89,7 @@ def _write(stream: BinaryIO, buckets: dict[bytes, Iterable[Item]]) -> None:
         stream.seek(number * PAGE)
         stream.write(struct.pack("<QH6x", number, META) + meta + struct.pack("<Q", _fnv(meta)))
     stream.seek(0)
-    stream.write(hashlib.file_digest(stream, "sha256").digest())  # type: ignore[arg-type]
+    stream.write(hashlib.file_digest(stream, "sha256").digest())  # type: ignore[call-overload]
 
 
 def _tree(stream: BinaryIO, items: Iterable[Item], flags: int = 0, kind: int = LEAF) -> int:

@@ -54,7 +54,7 @@ def read(run: Run) -> dict[str, Entry]:
         text = reading.ask(plane.name, f"read {FILE}", f"[ ! -e {FILE} ] || cat {FILE}")
         try:
             found = parse(text) | found
-        except (ValueError, LookupError, TypeError, AttributeError):
+        except ValueError, LookupError, TypeError, AttributeError:
             raise DeployError(
                 f"{plane.name}: {FILE} is damaged. It has the snapshots of an interrupted restore. "
                 "Delete it, and name a time before the damage: --data before=2026-12-20T18:00"

@@ -25,7 +25,7 @@ STOPPED = (
 
 
 @operation()
-def write_record(file: str, text: str) -> Generator[StringCommand, None, None]:
+def write_record(file: str, text: str) -> Generator[StringCommand]:
     """Replace ``file`` at once; delete it if there is no ``text``."""
     if text:
         write = f"cat >{file}.new; sync {file}.new; mv {file}.new {file}"
@@ -35,7 +35,7 @@ def write_record(file: str, text: str) -> Generator[StringCommand, None, None]:
 
 
 @operation()
-def stop_pods(namespaces: Sequence[str]) -> Generator[StringCommand, None, None]:
+def stop_pods(namespaces: Sequence[str]) -> Generator[StringCommand]:
     """Delete the namespaces' pods, and let no others start until :func:`start_pods`."""
     script = shell.script(
         "deploys/backup/volumes/volumes_stop.sh", kubectl=KUBECTL, namespaces=namespaces
@@ -46,7 +46,7 @@ def stop_pods(namespaces: Sequence[str]) -> Generator[StringCommand, None, None]
 @operation()
 def restore_volumes(
     volumes: Sequence[Sequence[str]], before: str, snapshots: Sequence[str] = ()
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """Put back the newest data that is older than ``before``, or these ``snapshots``.
 
     ``volumes``: for each its folder, NAMESPACE/CLAIM, and the machine that had it.
@@ -60,7 +60,7 @@ def restore_volumes(
 @operation()
 def start_pods(
     namespaces: Sequence[str], moved: Sequence[Mapping[str, Any]]
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """Let the pods start again. ``moved``: PersistentVolumes that replace lost ones with the same
     names; the pods that need them wait for a machine until then."""
     script = shell.script(
@@ -74,7 +74,7 @@ def start_pods(
 
 
 @operation()
-def start_empty(folders: Mapping[str, str], accept: bool) -> Generator[StringCommand, None, None]:
+def start_empty(folders: Mapping[str, str], accept: bool) -> Generator[StringCommand]:
     """Make the missing ``folders``, each with its NAMESPACE/CLAIM. ``accept``: from now on their
     backups replace those of the old data."""
     for folder, claim in folders.items():
@@ -89,7 +89,7 @@ def start_empty(folders: Mapping[str, str], accept: bool) -> Generator[StringCom
 
 
 @operation()
-def block_missing(folders: Callable[[], Sequence[str]]) -> Generator[StringCommand, None, None]:
+def block_missing(folders: Callable[[], Sequence[str]]) -> Generator[StringCommand]:
     """Let no pod start on those of the machine's ``folders`` that it does not have."""
     try:
         names = folders() if state.is_executing else ()  # an earlier step may bring the API back
@@ -103,7 +103,7 @@ def block_missing(folders: Callable[[], Sequence[str]]) -> Generator[StringComma
 @operation()
 def mark_unclaimed(
     changes: Callable[[], Mapping[str, bool]],
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """Tell the backup which folders have no PersistentVolume, and which have one again."""
     try:
         wanted = changes()
@@ -119,14 +119,14 @@ def mark_unclaimed(
 
 
 @operation()
-def back_up(advice: str, verify: bool = False) -> Generator[StringCommand, None, None]:
+def back_up(advice: str, verify: bool = False) -> Generator[StringCommand]:
     """Back up all volumes of the machine, or fail with ``advice``. ``verify``: read them back."""
     command = f"{PROGRAM} backup{' --verify' * verify}"
     yield StringCommand(step_script(or_else(command, f"echo {shlex.quote(advice)}")))
 
 
 @operation()
-def save_replaced(folders: Mapping[str, str]) -> Generator[StringCommand, None, None]:
+def save_replaced(folders: Mapping[str, str]) -> Generator[StringCommand]:
     """Save ``folders`` whose pods have ended, so that only their id restores them."""
     for folder, claim in folders.items():
         keep = shlex.join((program_for(folder), "keep", folder, claim))
@@ -138,7 +138,7 @@ def save_replaced(folders: Mapping[str, str]) -> Generator[StringCommand, None, 
 @operation()
 def drop_instances(
     namespace: str, database: str, instances: Sequence[str], primary: str
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """Delete instances of CloudNativePG, which then clones new ones from the ``primary``; "" is
     the one that it has chosen itself."""
     kubectl = f"again {KUBECTL} -n {shlex.quote(namespace)}"
@@ -154,7 +154,7 @@ def drop_instances(
 
 
 @operation()
-def call(function: Callable[[], None]) -> Generator[StringCommand, None, None]:
+def call(function: Callable[[], None]) -> Generator[StringCommand]:
     """Call ``function`` on the controller when the run gets here. DeployError fails the step."""
     try:
         if state.is_executing:

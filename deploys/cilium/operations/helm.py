@@ -224,7 +224,7 @@ def release(
     is_intact: Callable[[], bool],
     after: str = "",
     files: Sequence[Pinned] = (),
-) -> Generator[StringCommand | FunctionCommand | Upload, None, None]:
+) -> Generator[StringCommand | FunctionCommand | Upload]:
     """Install or upgrade the release if it differs from ``wanted`` or its objects are not intact.
 
     The host is a control plane. ``wanted`` is a function if an earlier step changes it. ``after``:

@@ -34,7 +34,7 @@ def _find(site: Site) -> mesh_ca.CA | None:
 
 
 @operation()
-def keep_ca(site: Site) -> Generator[StringCommand | FunctionCommand, None, None]:
+def keep_ca(site: Site) -> Generator[StringCommand | FunctionCommand]:
     """Give the site's folder the mesh's CA; make one if there is none, and renew it in time."""
     try:
         found = _find(site)

@@ -15,7 +15,7 @@ from operations.step import AGAIN, step_script
 
 
 @operation()
-def use_cilium() -> Generator[StringCommand, None, None]:
+def use_cilium() -> Generator[StringCommand]:
     """Let Cilium connect this machine's pods. Those that are left on it start again."""
     script = shell.script(
         "deploys/cilium/programs/use_cilium.sh",
@@ -30,7 +30,7 @@ def use_cilium() -> Generator[StringCommand, None, None]:
 @operation()
 def replace_kube_proxy(
     node: str, speaker: str, settings: str, seconds: int
-) -> Generator[FunctionCommand, None, None]:
+) -> Generator[FunctionCommand]:
     """Let Cilium handle Services on ``node``, with the ``settings`` of
     :func:`deploys.cilium.documents.migration.proxy_settings`. ``speaker`` is a control plane."""
     script = shell.script(
@@ -46,7 +46,7 @@ def replace_kube_proxy(
 
 
 @operation()
-def remove_kube_proxy() -> Generator[StringCommand, None, None]:
+def remove_kube_proxy() -> Generator[StringCommand]:
     """Delete kube-proxy's objects. The host is a control plane."""
     script = shell.script(
         "deploys/cilium/programs/remove_kube_proxy.sh", kubectl=KUBECTL, label=migration.LABEL
@@ -55,6 +55,6 @@ def remove_kube_proxy() -> Generator[StringCommand, None, None]:
 
 
 @operation()
-def remove_rules() -> Generator[StringCommand, None, None]:
+def remove_rules() -> Generator[StringCommand]:
     """Delete the rules that kube-proxy has left in this machine's kernel."""
     yield StringCommand(step_script(shell.script("deploys/cilium/programs/kube_proxy_rules.sh")))

@@ -40,7 +40,7 @@ class DnsPlaces(FactBase[frozenset[str]]):
 
 
 @operation()
-def separate_first_pods() -> Generator[StringCommand, None, None]:
+def separate_first_pods() -> Generator[StringCommand]:
     """Delete one of a new cluster's two pods if they share a node, and do not wait for the next.
 
     That spares :func:`spread_dns` its rollout. It checks the result, so a failure here is none.
@@ -61,7 +61,7 @@ def spread_dns(
     seconds: int,
     restored: bool = False,
     places: Callable[[], frozenset[str]] = lambda: host.get_fact(DnsPlaces),
-) -> Generator[StringCommand, None, None]:
+) -> Generator[StringCommand]:
     """Restart CoreDNS if one machine runs all of its pods; the new pods go to different machines.
 
     The rule that separates them is in deploys/kubeadm/documents/patches.py, and applies to pods of

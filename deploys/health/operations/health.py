@@ -99,7 +99,7 @@ class UnresolvedName(FactBase[str]):
 @operation()
 def prove_traffic(
     script: tuple[str, str], declaration: str, repeat: bool
-) -> Generator[StringCommand | FunctionCommand, None, None]:
+) -> Generator[StringCommand | FunctionCommand]:
     """Run the traffic test, a script and its standard input; on failure it prints pod and target.
 
     A ``declaration`` (a digest of all layers) that has passed once is not tested again, unless
@@ -115,7 +115,7 @@ def prove_traffic(
 
 
 @operation()
-def forget_proof() -> Generator[StringCommand, None, None]:
+def forget_proof() -> Generator[StringCommand]:
     """Let each run repeat the traffic test until it has passed."""
     yield StringCommand(f"rm -f {PROVEN}")
 
@@ -129,9 +129,7 @@ def _warn_of_unresolved_name() -> None:
 
 
 @operation()
-def fetch_kubeconfig(
-    source: str, target: str, server: str
-) -> Generator[FunctionCommand, None, None]:
+def fetch_kubeconfig(source: str, target: str, server: str) -> Generator[FunctionCommand]:
     """Copy the admin kubeconfig to the controller, readable by its user alone.
 
     ``server`` is the API's URL in the copy, because the controller may not resolve the API's name.
@@ -166,7 +164,7 @@ def _write_kubeconfig(path: Path, source: str, server: str) -> None:
 
 
 @operation()
-def print_summary(run: Run) -> Generator[StringCommand, None, None]:
+def print_summary(run: Run) -> Generator[StringCommand]:
     """Print each machine's roles and state, the kubeconfig's path, and the time of each phase."""
     if state.is_executing:
         for line in summary_lines(run):

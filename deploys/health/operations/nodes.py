@@ -57,7 +57,7 @@ def read_nodes() -> NodeList:
 
 
 @operation()
-def mark_nodes(site: Site) -> Generator[StringCommand, None, None]:
+def mark_nodes(site: Site) -> Generator[StringCommand]:
     """Set the declared labels and taints of all nodes, and uncordon those that a killed deploy has
     cordoned. The host is a control plane.
 

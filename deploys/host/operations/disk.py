@@ -34,9 +34,7 @@ class DiskP99(FactBase[float | None]):
 
 
 @operation()
-def measure_disk(
-    limit_ms: float, strict: bool
-) -> Generator[StringCommand | FunctionCommand, None, None]:
+def measure_disk(limit_ms: float, strict: bool) -> Generator[StringCommand | FunctionCommand]:
     """Measure p99 of fdatasync: fio writes like etcd's log, 1,024 times or for two seconds.
 
     The fio job is a short form of the one in ibm.com/cloud/blog/using-fio-to-tell-whether-your-

@@ -17,13 +17,13 @@ def jobs_script(verb: str, jobs: Sequence[str], seconds: int = WAIT_S) -> str:
 
 
 @operation()
-def pause(jobs: Sequence[str]) -> Generator[StringCommand, None, None]:
+def pause(jobs: Sequence[str]) -> Generator[StringCommand]:
     """Stop the jobs' timers, and wait for those that run. If :func:`resume` does not follow, the
     machine starts the timers itself: after three hours, or at its next boot."""
     yield StringCommand(jobs_script("pause", jobs))
 
 
 @operation()
-def resume(jobs: Sequence[str]) -> Generator[StringCommand, None, None]:
+def resume(jobs: Sequence[str]) -> Generator[StringCommand]:
     """Start the timers. They make up for a run that they have missed."""
     yield StringCommand(jobs_script("resume", jobs))

@@ -27,7 +27,7 @@ def updates_script(lock_s: int = LOCK_S) -> str:
 
 
 @operation()
-def install_updates() -> Generator[StringCommand, None, None]:
+def install_updates() -> Generator[StringCommand]:
     """Install all updates without questions; changed configuration files are kept.
 
     .. code:: python
@@ -38,12 +38,12 @@ def install_updates() -> Generator[StringCommand, None, None]:
 
 
 @operation()
-def mark_unfinished() -> Generator[StringCommand, None, None]:
+def mark_unfinished() -> Generator[StringCommand]:
     """Until :func:`mark_finished`, each run repeats this turn, also with no update left."""
     yield StringCommand(step_script(f"install -D -m 644 /dev/null {UNFINISHED}"))
 
 
 @operation()
-def mark_finished() -> Generator[StringCommand, None, None]:
+def mark_finished() -> Generator[StringCommand]:
     """End the turn that :func:`mark_unfinished` began."""
     yield StringCommand(step_script(f"rm -f {UNFINISHED}"))

@@ -26,13 +26,13 @@ AGAIN = "Then run the same command again: it goes on from there"
 
 
 @operation()
-def reboot_if_due() -> Generator[FunctionCommand, None, None]:
+def reboot_if_due() -> Generator[FunctionCommand]:
     """Reboot if an update needs it, and wait until the machine answers again."""
     yield FunctionCommand(_reboot_if_due, [], {})
 
 
 @operation()
-def switch_off() -> Generator[FunctionCommand, None, None]:
+def switch_off() -> Generator[FunctionCommand]:
     """Shut the machine down, and wait until its connection ends."""
     yield FunctionCommand(_switch_off, [], {})
 

@@ -30,7 +30,7 @@ from operations.artefacts import Pinned
 from operations.kubeadm import KUBECTL
 from operations.step import AGAIN, fail_unanswered, step_script
 
-Steps = Generator[StringCommand | FunctionCommand, None, None]
+Steps = Generator[StringCommand | FunctionCommand]
 OF_FLUX = f"{KUBECTL} -n {NAME}"
 # Flux removes the fields of kubectl's own managers from an object that it takes over.
 MANAGER = f"--field-manager={DEPLOY}"

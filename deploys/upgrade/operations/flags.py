@@ -94,7 +94,7 @@ def refusals(flags: list[Flag], old: str, new: str, output: str) -> Iterator[str
 
 
 @operation()
-def try_flags(site: Site, node: str, old: str) -> Generator[FunctionCommand, None, None]:
+def try_flags(site: Site, node: str, old: str) -> Generator[FunctionCommand]:
     """Fail with all flags that the declared version of Kubernetes does not know. ``old`` is the
     present one. The host is the control plane ``node``, and has the new images already."""
     yield FunctionCommand(_try_flags, [site, node, old], {})

@@ -35,7 +35,7 @@ DRILL, DRILL_S = "homelab-drill", 1800  # it reads the backup, and starts an etc
 
 
 @operation()
-def back_up(site: str) -> Generator[StringCommand, None, None]:
+def back_up(site: str) -> Generator[StringCommand]:
     """Back up the cluster, unless the newest backup is recent."""
     newest = host.get_fact(Backups, site=site).newest
     # abs: a clock that was wrong may have dated it in the future
@@ -54,7 +54,7 @@ def back_up(site: str) -> Generator[StringCommand, None, None]:
 
 
 @operation()
-def restore_backup(machine: str) -> Generator[FunctionCommand, None, None]:
+def restore_backup(machine: str) -> Generator[FunctionCommand]:
     """Let the control plane ``machine`` restore the newest backup into an etcd of its own and read
     all Secrets, as its timer does every week: a backup that was only written may be unreadable."""
     script = step_script(
@@ -74,7 +74,7 @@ def snapshot_script(source: str) -> str:
 
 
 @operation()
-def save_snapshot(machine: str, source: str) -> Generator[FunctionCommand, None, None]:
+def save_snapshot(machine: str, source: str) -> Generator[FunctionCommand]:
     """Let the control plane ``machine`` save the data of the etcd at the address ``source``, and
     restore it on the side, as a test."""
     yield FunctionCommand(run_on, [machine, step_script(snapshot_script(source)), DRILL_S], {})
@@ -93,7 +93,7 @@ def annotate_socket(node: str, socket: str) -> str:
 
 
 @operation()
-def upgrade_control_plane(version: str, before: str) -> Generator[StringCommand, None, None]:
+def upgrade_control_plane(version: str, before: str) -> Generator[StringCommand]:
     """Upgrade API server, controller manager and scheduler, one after the other.
 
     ``before`` is shell that runs first.
@@ -110,7 +110,7 @@ def upgrade_control_plane(version: str, before: str) -> Generator[StringCommand,
 
 
 @operation()
-def upgrade_worker() -> Generator[StringCommand, None, None]:
+def upgrade_worker() -> Generator[StringCommand]:
     """Write kubelet's configuration for the new version.
 
     kubeadm also removes flags that the new kubelet does not know, so the copies are made after it.
@@ -121,7 +121,7 @@ def upgrade_worker() -> Generator[StringCommand, None, None]:
 
 
 @operation()
-def restart(runtime: str) -> Generator[StringCommand, None, None]:
+def restart(runtime: str) -> Generator[StringCommand]:
     """Start the new container runtime and kubelet, which may replace the static pods."""
     yield StringCommand(or_put_back(f"systemctl restart {runtime} kubelet"))
 

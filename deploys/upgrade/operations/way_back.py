@@ -68,7 +68,7 @@ def put_back_script(
 
 
 @operation()
-def keep_version(version: str, put_back: str, begun: bool) -> Generator[StringCommand, None, None]:
+def keep_version(version: str, put_back: str, begun: bool) -> Generator[StringCommand]:
     """Keep ``version`` until :func:`forget_version`, with the script that puts it back.
 
     The programs follow when they are replaced, see :func:`keep_program`.
@@ -93,6 +93,6 @@ def keep_version(version: str, put_back: str, begun: bool) -> Generator[StringCo
 
 
 @operation()
-def forget_version() -> Generator[StringCommand, None, None]:
+def forget_version() -> Generator[StringCommand]:
     """Delete the old version: the new one has passed its gate."""
     yield StringCommand(step_script(f"rm -rf {WAY_BACK}"))

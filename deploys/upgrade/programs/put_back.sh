@@ -10,7 +10,7 @@ exec >>"$logs/report" 2>&1 # if the controller is dead, a program that prints to
 
 put_back() (
 	set -eu
-	cp -r /var/log/pods/kube-system_kube-* "$logs" 2>/dev/null || : # kubelet deletes them with their pods
+	cp -R /var/log/pods/kube-system_kube-* "$logs" 2>/dev/null || : # kubelet deletes them with their pods
 	trap 'systemctl start kubelet' EXIT # also if a command below fails
 	systemctl stop kubelet # it must never be newer than the API server
 	cd "$way_back/files"

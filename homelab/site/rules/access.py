@@ -116,7 +116,7 @@ def _is_public_key(line: str) -> bool:
         return False
     try:
         load_ssh_public_key(line.encode())
-    except (ValueError, UnsupportedAlgorithm):
+    except ValueError, UnsupportedAlgorithm:
         return False
     return True
 
@@ -136,5 +136,5 @@ def stat_file(file: str) -> os.stat_result | None:
     """The state of a file on the machine that runs pyinfra; None if there is no such file."""
     try:
         return Path(file).expanduser().stat()
-    except (OSError, ValueError, RuntimeError):  # no such file, a NUL in it, no such ~user
+    except OSError, ValueError, RuntimeError:  # no such file, a NUL in it, no such ~user
         return None

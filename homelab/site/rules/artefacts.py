@@ -77,5 +77,5 @@ def bundle_incomplete(site: Site) -> Iterator[Fault]:
 def _is(test: Callable[[Path], bool], *parts: str) -> bool:
     try:
         return test(Path(*parts).expanduser())
-    except (OSError, ValueError, RuntimeError):  # too long, a NUL in it, no such ~user
+    except OSError, ValueError, RuntimeError:  # too long, a NUL in it, no such ~user
         return False

@@ -148,6 +148,6 @@ def _is_place(text: str) -> bool:
 def _is_certificate(text: str) -> bool:
     try:
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=text)
-    except (ssl.SSLError, ValueError, TypeError):  # TypeError: not ASCII
+    except ssl.SSLError, ValueError, TypeError:  # TypeError: not ASCII
         return False
     return True

@@ -14,7 +14,7 @@ from homelab.site.model import Machine, Site
 from homelab.site.rules import text
 
 Rule = Callable[[Site], Iterator[Fault]]
-Item = TypeVar("Item")
+Item = TypeVar("Item")  # a released name
 
 
 class Unsure(Exception):
@@ -56,7 +56,7 @@ def rule_id(function: Rule) -> str:
     return function.__name__.replace("_", "-")
 
 
-def once_for_site(function: Callable[[Site], Item]) -> Callable[[Site], Item]:
+def once_for_site[Item](function: Callable[[Site], Item]) -> Callable[[Site], Item]:
     """Keep the function's result for the last site, because many rules need it. A cache of
     functools would compare whole sites."""
     last: tuple[Site, Item] | None = None
@@ -84,7 +84,7 @@ def _all_machines(site: Site) -> tuple[tuple[str, Machine], ...]:
     return tuple(items("machines", site.machines))
 
 
-def items(path: str, values: Iterable[Item]) -> Iterator[tuple[str, Item]]:
+def items[Item](path: str, values: Iterable[Item]) -> Iterator[tuple[str, Item]]:
     """Each value with its path, ``dns[0]``. Ill-typed values are left out but counted."""
     for number, value in enumerate(values):
         if value is not MISSING:

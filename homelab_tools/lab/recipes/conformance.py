@@ -48,7 +48,7 @@ def programs(version: str) -> Path:
         work, log = folder / "work", cache_root() / "build-conformance.log"
         work.mkdir()
         log.unlink(missing_ok=True)
-        (work / "go.mod").write_text(f"module {KUBERNETES}/{golang.OWN}\n\ngo 1.26\n")
+        (work / "go.mod").write_text(f"module {KUBERNETES}/{golang.OWN}\n\ngo 1.27\n")
         words = {"v": version, **dict(zip(("major", "minor"), version.split("."), strict=False))}
         stamps = [f"-X={name}={value.format(**words)}" for name, value in like.stamps.items()]
         linked = " ".join(["-s -w", *stamps])

@@ -65,7 +65,7 @@ def _build(part: Part, version: str, folder: Path) -> None:
     out.mkdir(parents=True)
     log = cache_root() / f"build-{part.name}.log"
     log.unlink(missing_ok=True)
-    (work / "go.mod").write_text(f"module {part.module}/{OWN}\n\ngo 1.26\n")
+    (work / "go.mod").write_text(f"module {part.module}/{OWN}\n\ngo 1.27\n")
     _go(["mod", "edit", f"-require={part.module}@v{version}", *_replaced(part, version)], work)
     packages = [f"{part.module}/{path}".rstrip("/") for path in part.programs.values()]
     if part.source:
@@ -97,12 +97,8 @@ def _replaced(part: Part, version: str) -> Iterable[str]:
     Kubernetes replaces modules by its own folders (./staging/src/k8s.io/api …). These modules are
     published as v0 with the same minor and patch.
     """
-    for item in (
-        json.loads(_go(["mod", "edit", "-json", describe(part.module, version)["GoMod"]]))[
-            "Replace"
-        ]
-        or ()
-    ):
+    module = json.loads(_go(["mod", "edit", "-json", describe(part.module, version)["GoMod"]]))
+    for item in module.get("Replace", ()):
         old, new = item["Old"], item["New"]
         if "Version" in new:
             yield f"-replace={old['Path']}={new['Path']}@{new['Version']}"
@@ -117,7 +113,7 @@ def describe(module: str, version: str) -> dict[str, Any]:
 
 
 def compiler_version() -> str:
-    """For example ``go1.26.6``."""
+    """For example ``go1.27.5``."""
     return _go(["env", "GOVERSION"]).strip()
 
 

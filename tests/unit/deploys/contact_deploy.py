@@ -23,7 +23,7 @@ if not state.callback_handlers or not isinstance(state.callback_handlers[-1], Co
 
 
 @operation()
-def work(command: str) -> Generator[StringCommand | Upload, None, None]:
+def work(command: str) -> Generator[StringCommand | Upload]:
     yield Upload(__file__, "/run/file") if command == "upload" else StringCommand(command)
 
 

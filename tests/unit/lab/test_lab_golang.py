@@ -106,7 +106,7 @@ class Compiler:
     ) -> str:
         self.asked.append(words)
         if words[:3] == ["mod", "edit", "-json"]:
-            return json.dumps({"Replace": self.replaced})
+            return json.dumps({"Replace": self.replaced} if self.replaced else {})
         if words[0] == "build":
             self.cgo = cgo
             out = Path(words[words.index("-o") + 1])

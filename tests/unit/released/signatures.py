@@ -34,7 +34,7 @@ def parameters(name):
     try:
         value = pkgutil.resolve_name(name)
         found = inspect.signature(value).parameters.values()
-    except (ImportError, AttributeError):
+    except ImportError, AttributeError:
         return "gone"
     except ValueError:
         return None

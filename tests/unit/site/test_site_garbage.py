@@ -95,7 +95,7 @@ def test_odd_text_and_numbers_in_several_fields(changes: list[tuple[str, Any]]) 
     for path, value in changes:
         try:
             site = put(site, path, value)
-        except (AttributeError, TypeError, IndexError):  # an earlier change removed the field
+        except AttributeError, TypeError, IndexError:  # an earlier change removed the field
             continue
     error_lines(site)
 
