@@ -51,7 +51,7 @@ def install(session: nox.Session, *groups: str) -> None:
     session.run_install(
         *("uv", "sync", "--frozen", "--quiet", "--no-default-groups", "--inexact"),
         *("--no-install-project", *(f"--group={group}" for group in groups)),
-        env={"UV_PROJECT_ENVIRONMENT": session.virtualenv.location},
+        env={"UV_PROJECT_ENVIRONMENT": session.virtualenv.location, "UV_PYTHON": None},
         external=True,
     )
 
