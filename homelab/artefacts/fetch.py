@@ -22,6 +22,7 @@ from io import BufferedRandom
 from pathlib import Path
 from typing import BinaryIO, TypeVar
 
+from homelab import tls
 from homelab.artefacts.errors import ArtefactError
 
 TIMEOUT = 30.0  # seconds without data, and the period over which SLOWEST is measured
@@ -68,7 +69,9 @@ def open_url(url: str, headers: dict[str, str] | None = None) -> http.client.HTT
             request.add_unredirected_header(name, value)
         else:
             request.add_header(name, value)
-    response: http.client.HTTPResponse = urllib.request.urlopen(request, timeout=TIMEOUT)
+    response: http.client.HTTPResponse = urllib.request.urlopen(
+        request, timeout=TIMEOUT, context=tls.client_context()
+    )
     return response
 
 

@@ -7,6 +7,7 @@ import urllib.request
 from functools import lru_cache
 from pathlib import Path
 
+from homelab import tls
 from homelab.artefacts import fetch
 from homelab.artefacts import manifest as manifests
 from homelab.artefacts.artefact import Artefact
@@ -80,7 +81,8 @@ def request_manifest(base_: str) -> Manifest:
     not answer."""
     where = base_ + manifests.NAME
     try:
-        with urllib.request.urlopen(where, timeout=TIMEOUT) as response:
+        context = tls.client_context()
+        with urllib.request.urlopen(where, timeout=TIMEOUT, context=context) as response:
             return manifests.parse(fetch.read_body(response), where)
     except urllib.error.HTTPError as error:
         with error:

@@ -23,6 +23,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import unquote, urlsplit
 
+from homelab import tls
 from homelab_tools.drift.history import write_file
 
 TIMEOUT_S = 10.0
@@ -111,7 +112,8 @@ class Webhook:
                 headers["Authorization"] = f"Basic {basic}"
             url = parts._replace(netloc=host, fragment="").geturl()
             request = urllib.request.Request(url, report, headers, method="POST")
-            with urllib.request.build_opener(_NoRedirect).open(request, timeout=TIMEOUT_S):
+            https = urllib.request.HTTPSHandler(context=tls.client_context())
+            with urllib.request.build_opener(_NoRedirect, https).open(request, timeout=TIMEOUT_S):
                 return ""
         except Exception as error:
             return _why(error)

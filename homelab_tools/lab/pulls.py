@@ -18,6 +18,7 @@ from contextlib import suppress
 from ipaddress import IPv4Address
 from pathlib import Path
 
+from homelab import tls
 from homelab_tools.lab import netns, relay
 from homelab_tools.lab.paths import Paths
 from homelab_tools.lab.plan import GATEWAY
@@ -106,8 +107,7 @@ class Pulls:
     """Handles each connection, and logs each refusal once."""
 
     def __init__(self) -> None:
-        self.trusted = ssl.create_default_context()
-        self.trusted.verify_flags &= ~ssl.VERIFY_X509_STRICT  # the runtimes accept more, too
+        self.trusted = tls.client_context()
         self.slots = asyncio.Semaphore(MOST_CONNECTIONS)
         self.logged: set[str] = set()
 

@@ -7,7 +7,6 @@ import ctypes
 import json
 import os
 import signal
-import ssl
 import sys
 import threading
 import time
@@ -15,6 +14,7 @@ from pathlib import Path
 
 import click
 
+from homelab import tls
 from homelab_tools.cli.common import Abbreviating, Decorator, ending, options
 from homelab_tools.probe import holders, keep_alive, writes
 from homelab_tools.probe.access import from_kubeconfig
@@ -97,7 +97,7 @@ def _service(
     **pace: float,
 ) -> None:
     """GET each URL, each on a new connection unless --keep is given."""
-    context = ssl.create_default_context(cafile=ca) if ca else None
+    context = tls.client_context(cafile=ca) if ca else None
     if keep:
         clients = [
             keep_alive.Client(

@@ -12,6 +12,8 @@ from urllib.parse import urlsplit
 
 import yaml
 
+from homelab import tls
+
 
 @dataclass(frozen=True)
 class Access:
@@ -25,7 +27,7 @@ class Access:
 
     def server(self) -> ssl.SSLContext:
         """A TLS context that trusts only the cluster's CA, without a client certificate."""
-        return ssl.create_default_context(cadata=self.ca)
+        return tls.client_context(cadata=self.ca)
 
     def client(self) -> ssl.SSLContext:
         """As :meth:`server`, with the admin's client certificate."""

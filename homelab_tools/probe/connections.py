@@ -9,6 +9,7 @@ import socket
 import ssl
 from pathlib import Path
 
+from homelab import tls
 from homelab_tools.probe.pace import Try
 from homelab_tools.probe.target import Target, target_of
 
@@ -40,7 +41,7 @@ def get(
     """
     target = target_of(url)
     if target.secure and not context:  # once, because loading the system's CAs delays all attempts
-        context = ssl.create_default_context()
+        context = tls.client_context()
 
     async def attempt() -> str:
         return check_status(*await _exchange(target, address, context, 200), any_page)
@@ -64,7 +65,7 @@ def visit(url: str, address: str, context: ssl.SSLContext) -> Try:
 
 def trusting(ca: Path | None) -> ssl.SSLContext:
     """A context that trusts the system's CAs, and those in the file ``ca``."""
-    context = ssl.create_default_context()
+    context = tls.client_context()
     if ca:
         context.load_verify_locations(ca)
     return context

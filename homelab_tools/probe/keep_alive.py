@@ -11,6 +11,7 @@ import time
 from collections.abc import Sequence
 from typing import IO
 
+from homelab import tls
 from homelab_tools.probe.api import is_closed
 from homelab_tools.probe.attempt import SLOW_S, UNFINISHED, Attempt, write
 from homelab_tools.probe.connections import check_status
@@ -36,7 +37,7 @@ class Client:
         self.url, self.timeout, self.any_page = url, timeout, any_page
         self._target = target = target_of(url)
         self._address = address or target.host
-        self._context = (context or ssl.create_default_context()) if target.secure else None
+        self._context = (context or tls.client_context()) if target.secure else None
         self._connection = http.client.HTTPConnection(target.host, target.port)
 
     def ask(self) -> Attempt:
