@@ -46,7 +46,7 @@ class Installation:
         uv("export", "--frozen", "--all-extras", "--no-emit-project", "--no-hashes", "-o", locked)
         uv(
             *("tool", "install", f"x99-homelab{extra} @ {url}", "--constraints", locked),
-            *("--python", "3.15"),
+            *("--python", Path(sys.executable).resolve()),
             UV_TOOL_DIR=str(self.tools), UV_TOOL_BIN_DIR=str(self.bin),
         )  # fmt: skip
         collection.extend_to(self.tools / "x99-homelab/bin/python")

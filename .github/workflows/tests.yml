@@ -44,6 +44,7 @@ jobs:
     env: &lab
       HOMELAB_STATE_DIR: /mnt/lab
       XDG_CACHE_HOME: /mnt/cache
+      UV_PYTHON_INSTALL_DIR: /mnt/python # drift's timer refuses a Python that only root can read
       GITHUB_TOKEN: ${{ github.token }} # for the rate limit of the look-up of checksums
       # The clone belongs to the runner's user.
       GIT_CONFIG_COUNT: 1

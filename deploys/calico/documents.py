@@ -7,8 +7,8 @@ https://docs.tigera.io/calico/latest/reference/felix/configuration
 from __future__ import annotations
 
 import base64
-import gzip
 import json
+import zlib
 from typing import Any
 
 import yaml
@@ -39,7 +39,8 @@ def manifests(site: Site, upstream: str) -> str:
 
 def with_record(text: str) -> str:
     """The List with a copy of itself, for drift, which has no manifests. The copy comes last."""
-    packed = base64.b64encode(gzip.compress(text.encode(), mtime=0)).decode()
+    # gzip's format. The module gzip writes other bytes with each Python, which would be a change.
+    packed = base64.b64encode(zlib.compress(text.encode(), 9, wbits=31)).decode()
     found = json.loads(text)
     found["items"].append(
         {
