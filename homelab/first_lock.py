@@ -6,7 +6,7 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
-from homelab import versions
+from homelab import presence, versions
 from homelab.artefacts import fetch
 from homelab.artefacts.contents import lock_of
 from homelab.artefacts.errors import ArtefactError
@@ -29,7 +29,7 @@ def write_missing_locks(argv: Sequence[str], base: str = UPSTREAM) -> None:
     """
     for inventory in site_files(argv):
         site, file = load_site(inventory), beside(Path(inventory))
-        if has_own_lock(site) or file.exists() or versions.too_old(site.kubernetes.version):
+        if has_own_lock(site) or presence.exists(file) or versions.too_old(site.kubernetes.version):
             continue
         try:
             lock = _look_up(site, base)

@@ -20,6 +20,7 @@ from deploys.backup import controller_files, credentials, documents, secret_file
 from deploys.backup.controller_files import File
 from deploys.backup.programs import Failure, catalogue, environment, retention
 from deploys.backup.programs.restic import PartlyListed, Restic, Snapshot
+from homelab import presence
 from homelab.hints import hint, reword
 from homelab.private_folder import make_folder_of
 from homelab.site import Backup, derived
@@ -176,7 +177,7 @@ def _place(file: File) -> bool:
 
 def _write(path: Path, file: File) -> Path:
     target = Path(_free_stem(str(path), {"": file.data}))
-    if not target.exists():
+    if not presence.exists(target):
         _create(target, file.data or b"", file.executable)
     return target
 

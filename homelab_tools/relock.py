@@ -16,6 +16,7 @@ from argparse import Namespace
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from homelab import presence
 from homelab.artefacts import fetch
 from homelab.artefacts.errors import ArtefactError
 from homelab.artefacts.flux import with_flux
@@ -56,7 +57,7 @@ def start(
     try:
         site = load_despite(chosen.inventory, IGNORED_RULES)
         version, has_flux = site.kubernetes.version, gitops.tool(site) == gitops.FLUX
-        old = read(file) if file.exists() else Lock()
+        old = read(file) if presence.exists(file) else Lock()
         archs = derived.architectures(derived.nodes(site))
         with Progress("fetch", 2 + has_flux) as progress:
             releases = Releases(base, old.files, progress, pauses, archs)

@@ -19,6 +19,7 @@ from ipaddress import ip_network
 from typing import Any
 
 from deploys.storage.programs.power import DISKS_S, RECORD
+from homelab import presence
 from homelab.hints import hint
 from homelab.site import Machine, Site, SiteError, derived, load_site, wake_on_lan
 from homelab.site.early import print_faults
@@ -163,7 +164,7 @@ def start(given: Namespace) -> int:
     for warning in wake_on_lan.warnings(site, only_declared=False):
         print(f"{warning}.")
     file = derived.out_folder(site) / "admin.conf"
-    if not file.exists():
+    if not presence.exists(file):
         fetch = hint("kubeconfig", inventory=inventory)
         print(f"{file} is missing, so the cluster can't be watched. When it is up: {fetch}")
         return exits.refused()

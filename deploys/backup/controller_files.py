@@ -17,7 +17,7 @@ from cryptography.hazmat.primitives.ciphers.aead import AESSIV
 
 from deploys.backup import credentials
 from deploys.backup.programs import Failure
-from homelab import installation, own_files, shell
+from homelab import installation, own_files, presence, shell
 from homelab.site import derived, peers
 from homelab.site.host_settings import secret_files
 from homelab.site.model import Site
@@ -50,7 +50,7 @@ def pack(site: Site, inventory: Path, environment: str) -> str:
         try:
             data = file.read_bytes() if file.stat().st_size <= MOST_BYTES else None
         except OSError as error:
-            raise Failure(f"{path} can't be read for the backup: {error.strerror}") from None
+            raise _unreadable(path, error) from None
         if file in personal:
             data = _cipher(password).encrypt(data, None) if data and password else None
         files[path] = {
@@ -94,7 +94,18 @@ def _paths(site: Site, inventory: Path) -> list[str]:
     named |= {f"{key}{end}" for key in personal_keys(site) for end in (".pub", "-cert.pub")}
     paths = {*map(_portable, found), *(str(Path(path)) for path in named if path)}
     own = credentials.password_file(site).resolve()
-    return sorted(path for path in paths if _real(path).is_file() and _real(path) != own)
+    return sorted(path for path in paths if _is_file(path) and _real(path) != own)
+
+
+def _is_file(path: str) -> bool:
+    try:
+        return presence.is_file(_real(path))
+    except OSError as error:
+        raise _unreadable(path, error) from None
+
+
+def _unreadable(path: str, error: OSError) -> Failure:
+    return Failure(f"{path} can't be read for the backup: {error.strerror}")
 
 
 def _backup_keys(site: Site) -> set[str]:

@@ -7,6 +7,7 @@ from pathlib import Path
 from deploys.backup import controller_files, credentials
 from deploys.backup.documents import CLUSTER_FOLDER, VOLUMES_FOLDER, command
 from deploys.backup.programs.environment import FILE, Credentials
+from homelab import presence
 from homelab.documents.document import Document, Layer
 from homelab.site import derived
 from homelab.site.lock import beside
@@ -20,7 +21,7 @@ def cluster_files(site: Site, environment: str, file: Path) -> Layer:
     texts = {
         "restic.env": credentials.for_control_planes(environment),
         f"inventory/{controller_files.FILE}": controller_files.pack(site, file, environment),
-        **{f"inventory/{f.name}": read_text(f) for f in (file, beside(file)) if f.exists()},
+        **{f"inventory/{f.name}": read_text(f) for f in (file, beside(file)) if presence.exists(f)},
     }
     own = credentials.of_cluster(environment)
     return credentials_layer("backup-files", CLUSTER_FOLDER, own, site.backup.ssh_key, texts)

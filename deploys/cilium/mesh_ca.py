@@ -16,6 +16,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.x509.oid import NameOID
 
 from deploys.cilium.documents.cilium import CERTIFICATE_DAYS
+from homelab import presence
 from homelab.site import derived
 from homelab.site.model import Site
 
@@ -77,7 +78,7 @@ def find(site: Site, in_cluster: Callable[[], str]) -> CA | None:
     copy: the cluster's own CA, or None. Raises ValueError or OSError for a bad file."""
     ids = {site.name: site.mesh.id if site.mesh else 0, **{p.name: p.id for p in site.peers}}
     files = [own_file(site.replace(name=name)) for name in sorted(ids, key=ids.__getitem__)]
-    copies = [parse(file.read_bytes(), file) for file in files if file.exists()]
+    copies = [parse(file.read_bytes(), file) for file in files if presence.exists(file)]
     if not copies:
         stored = in_cluster()
         return parse(stored.encode(), "the Secret kube-system/cilium-ca") if stored else None

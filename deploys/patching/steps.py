@@ -13,6 +13,7 @@ from deploys.host.operations import jobs, patch, power
 from facts.host.apt import Apt, AptState
 from facts.host.updates import PendingUpdates, Updates
 from facts.kubernetes.kubectl import ADMIN
+from homelab import presence
 from homelab.site import derived
 from homelab.site.model import Machine
 from operations import conditions
@@ -98,7 +99,7 @@ def patch_machine(run: Run, machine: Machine) -> None:
 def refresh_kubeconfig(run: Run) -> None:
     """Replace the controller's copy, if it has one: only the control planes renew theirs."""
     copy = derived.out_folder(run.site) / "admin.conf"
-    if copy.exists():
+    if presence.exists(copy):
         health.fetch_kubeconfig(
             name="Patch: admin kubeconfig on this workstation",
             source=ADMIN,

@@ -15,7 +15,7 @@ from deploys.platform.documents import NAMESPACE
 from deploys.platform.tool import conflict, stop
 from facts.flux import FluxState
 from facts.platform import BEGUN, INSTALLED, PlatformState
-from homelab import shell
+from homelab import presence, shell
 from homelab.artefacts import starter
 from homelab.site.gitops import ARGO_CD
 from operations import controller, quiet
@@ -84,7 +84,7 @@ def keep_password(file: Path) -> Generator[StringCommand | FunctionCommand]:
         except DeployError as error:
             yield fail_unanswered(f"{error}. Run the deploy again")
             return
-        if not password or (file.exists() and file.read_text(encoding="utf-8") == password):
+        if not password or (presence.exists(file) and file.read_text(encoding="utf-8") == password):
             host.noop(f"{file} has the first password, or its Secret was deleted")
             return
     yield from controller.write_private._inner(
@@ -99,7 +99,7 @@ def share_age_key(file: Path) -> Generator[StringCommand | FunctionCommand]:
     ``file`` is like one of ``age-keygen``. If neither has a key, the operation makes one. If both
     have one and they differ, it fails, because either of them may be the only copy.
     """
-    target, known = host, file.read_text(encoding="utf-8") if file.exists() else ""
+    target, known = host, file.read_text(encoding="utf-8") if presence.exists(file) else ""
     try:
         stored = quiet.read_quietly(target, AGE_KEY)
         stored += "\n" if stored else ""  # pyinfra removes the last one

@@ -17,6 +17,7 @@ from pyinfra.api.state import State
 
 from deploys.provisioning import program
 from deploys.provisioning.programs.install import Job
+from homelab import presence
 from operations import connection
 from operations.contact import POWER
 from operations.login import Login
@@ -90,8 +91,8 @@ def pin(job: Job, port: int, key: str) -> None:
     addresses = filter(None, (job.address, job.first_address))
     names = [address if port == 22 else f"[{address}]:{port}" for address in addresses]
     file.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    for name in names if file.is_file() else ():
+    for name in names if presence.is_file(file) else ():
         subprocess.run(["ssh-keygen", "-R", name, "-f", file], capture_output=True, check=True)
-    lacks_newline = file.is_file() and file.read_bytes()[-1:] not in (b"", b"\n")
+    lacks_newline = presence.is_file(file) and file.read_bytes()[-1:] not in (b"", b"\n")
     with file.open("a") as end:
         end.write("\n" * lacks_newline + f"{names[0]} {key}\n")

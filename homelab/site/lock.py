@@ -17,7 +17,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from homelab import formats, versions
+from homelab import formats, presence, versions
 from homelab.hints import hint
 from homelab.site.fault import Fault, SiteError, show_value
 from homelab.site.model import Lock, Site
@@ -53,11 +53,11 @@ def with_lock(site: Site, inventory: Path) -> Site:
     SiteError for a file that can't be read.
     """
     file = beside(inventory)
-    if file.exists():
+    if presence.exists(file):
         return site.replace(lock=read(file))
     base = site.artefacts.base if getattr(site.artefacts, "source", "") == "bundle" else None
     bundled = Path(str(base or "")).expanduser() / OF_BUNDLE
-    if base and bundled.is_file():
+    if base and presence.is_file(bundled):
         return site.replace(lock=read(bundled))
     version = getattr(site.kubernetes, "version", None)
     if site.lock == Lock() and isinstance(version, str):

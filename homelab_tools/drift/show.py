@@ -17,6 +17,7 @@ from typing import Any
 from rich.console import Console
 
 from facts.view import View
+from homelab import presence
 from homelab.artefacts.contents import lock_of
 from homelab.artefacts.errors import ArtefactError
 from homelab.drift.finding import with_inventory
@@ -202,7 +203,7 @@ def _as_found(view: View) -> date | None:
 
 def _accepted(args: Namespace) -> tuple[Acceptance, ...]:
     default = baseline.baseline_path(Path(args.inventory))
-    file = args.baseline or (default if default.exists() else None)
+    file = args.baseline or (default if presence.exists(default) else None)
     return baseline.read(file) if file else ()
 
 

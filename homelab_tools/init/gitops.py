@@ -14,6 +14,7 @@ from pathlib import Path
 
 import click
 
+from homelab import presence
 from homelab.site import Platform, Site, derived, ssh_config
 from homelab.site.git_remote import Server, long_form, ssh_server
 from homelab.site.rules import text
@@ -148,7 +149,7 @@ def make_key(folder: Path, site: Site) -> str:
     file = folder / site.platform.deploy_key
     for private in (file.parent.parent, file.parent):
         private.mkdir(mode=0o700, exist_ok=True)
-    if not file.exists():
+    if not presence.exists(file):
         _run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", f"argocd@{site.name}", "-f", file)
     return _run("ssh-keygen", "-y", "-P", "", "-f", file).strip()
 

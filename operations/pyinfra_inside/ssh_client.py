@@ -24,6 +24,7 @@ from pyinfra.connectors import ssh
 from pyinfra.connectors.sshuserclient.client import SSHClient, get_missing_host_key_policy
 from pyinfra.connectors.util import remove_any_sudo_askpass_file
 
+from homelab import presence
 from operations.login import NOT_ACCEPTED, TOO_MANY, Login
 from operations.pyinfra_inside.ssh_keys import Keys, KnownHosts
 from operations.pyinfra_inside.table import replace
@@ -182,7 +183,7 @@ def _config_file(name: str | None) -> Path | None:
     if not name:
         return None
     file = Path(name).expanduser()
-    return file if file.exists() else Path(os.devnull)
+    return file if presence.exists(file) else Path(os.devnull)
 
 
 def reason(error: Exception) -> str:

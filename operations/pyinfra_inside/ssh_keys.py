@@ -17,6 +17,7 @@ from paramiko.agent import AgentSSH
 from paramiko.hostkeys import HostKeyEntry, InvalidHostKey
 from paramiko.pkey import PublicBlob
 
+from homelab import presence
 from operations import key_files
 from operations.ssh_config import Settings
 
@@ -47,7 +48,7 @@ class KnownHosts(HostKeys):
     _entries: list[HostKeyEntry]
 
     def load(self, filename: Any) -> None:
-        if not Path(filename).exists():  # pyinfra would warn
+        if not presence.exists(Path(filename)):  # pyinfra would warn
             return
         for line in map(str.strip, Path(filename).read_text(errors="replace").splitlines()):
             if line and not line.startswith(("#", "@")):

@@ -125,3 +125,12 @@ def test_all_that_the_deploy_sets_is_refused(runtime):
 @pytest.mark.parametrize("path", ["/var/lib/local-path/README", "/var/lib/kubelet/seccomp/a.json"])
 def test_a_file_beside_the_volumes_is_accepted(path):
     assert not host_owners.of_file(path)
+
+
+def test_the_backup_refuses_a_secret_file_that_it_cannot_look_at(write, tmp_path):
+    file = write(host_page.blocks("python")[0])
+    site = load_site(file)
+    (tmp_path / ".config/iscsid.conf").unlink()
+    (tmp_path / ".config/iscsid.conf").symlink_to("iscsid.conf")
+    with pytest.raises(controller_files.Failure, match=r"iscsid\.conf can't be read for the"):
+        controller_files._paths(site, file)
