@@ -82,7 +82,7 @@ def _syntax_faults(first: Path, folder: Path) -> Iterator[tuple[str, str]]:
             yield f"{shown} can't be read ({error.strerror})", "check its owner and mode"
         except (SyntaxError, ValueError) as error:
             line, what = getattr(error, "lineno", None) or 1, getattr(error, "msg", error)
-            fix = SAVE_AS_UTF8 if "'utf-8' codec" in str(what) else "fix that line"
+            fix = SAVE_AS_UTF8 if "utf-8" in str(what).lower() else "fix that line"
             yield f"{shown}:{line}: {type(error).__name__}: {what}", fix
 
 

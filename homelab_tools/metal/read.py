@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
-from typing import Any
+from typing import Any, TypeVar
 
 from deploys.provisioning import program
 from deploys.provisioning.programs.survey import Hardware
@@ -12,6 +12,7 @@ from homelab_tools import ssh
 from homelab_tools.init.read import MALFORMED
 from homelab_tools.metal import MetalError
 
+T = TypeVar("T")
 SURVEY_S = 300  # old disks have to spin up
 
 
@@ -20,7 +21,7 @@ def hardware(login: ssh.Login, *address: str) -> Hardware:
     return ask(login, Hardware.of, SURVEY_S, "survey", *address)
 
 
-def ask[T](login: ssh.Login, parse: Callable[[Any], T], seconds: float, *words: str) -> T:
+def ask(login: ssh.Login, parse: Callable[[Any], T], seconds: float, *words: str) -> T:
     """The answer of a program of deploys/provisioning."""
     reply = ssh.run(login, program.command(*words), seconds)
     if reply.failure:
