@@ -16,8 +16,8 @@ from homelab.site.model import Machine
 from operations.login import Login as Login
 from operations.pyinfra_inside.ssh_client import after_mark, marked
 
-T = TypeVar("T")
-R = TypeVar("R")
+T = TypeVar("T")  # a released name
+R = TypeVar("R")  # a released name
 NO_ANSWER = "no answer"
 NO_LOGIN = 255  # ssh(1), EXIT STATUS
 AT_ONCE = 100  # each ssh takes three of the usual 1024 file descriptors
@@ -99,7 +99,7 @@ def _complete(
     return subprocess.CompletedProcess(words, ssh.returncode, output, errors)
 
 
-def on_all(work: Callable[[T], R], items: Sequence[T]) -> list[R]:
+def on_all[T, R](work: Callable[[T], R], items: Sequence[T]) -> list[R]:
     """At the same time. The results are in the order of ``items``."""
     with ThreadPoolExecutor(AT_ONCE) as pool:
         return list(pool.map(work, items))

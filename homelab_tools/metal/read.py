@@ -12,7 +12,7 @@ from homelab_tools import ssh
 from homelab_tools.init.read import MALFORMED
 from homelab_tools.metal import MetalError
 
-T = TypeVar("T")
+T = TypeVar("T")  # a released name
 SURVEY_S = 300  # old disks have to spin up
 
 
@@ -21,7 +21,7 @@ def hardware(login: ssh.Login, *address: str) -> Hardware:
     return ask(login, Hardware.of, SURVEY_S, "survey", *address)
 
 
-def ask(login: ssh.Login, parse: Callable[[Any], T], seconds: float, *words: str) -> T:
+def ask[T](login: ssh.Login, parse: Callable[[Any], T], seconds: float, *words: str) -> T:
     """The answer of a program of deploys/provisioning."""
     reply = ssh.run(login, program.command(*words), seconds)
     if reply.failure:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TypeVar
 
-K = TypeVar("K")
-V = TypeVar("V")
+K = TypeVar("K")  # a released name
+V = TypeVar("V")  # a released name
 MOST_NAMES = 6
 
 
@@ -25,7 +25,7 @@ def some(names: Sequence[str]) -> str:
     return f"{', '.join(names[:3])} and {len(names) - 3} more"
 
 
-def grouped(pairs: Iterable[tuple[K, V]]) -> dict[K, list[V]]:
+def grouped[K, V](pairs: Iterable[tuple[K, V]]) -> dict[K, list[V]]:
     """The different values of each key, both in the order in which they first occur."""
     groups: dict[K, dict[V, None]] = {}
     for key, value in pairs:
