@@ -37,6 +37,7 @@ CHECKERS = (
         "fdisk",
         "dosfstools",
         "e2fsprogs",
+        "python3",
     ),
 )
 CHROMIUM = "chromium-headless-shell"  # it needs no display

@@ -2,6 +2,7 @@
 
 import os
 import socket
+import sys
 from contextlib import ExitStack
 from functools import cache
 
@@ -21,7 +22,7 @@ socket.getfqdn = cache(socket.getfqdn)
 
 
 def pytest_configure(config):
-    if hasattr(os, "pidfd_open") and not hasattr(config, "workerinput"):  # Linux; no xdist worker
+    if sys.platform == "linux" and not hasattr(config, "workerinput"):  # no xdist worker
         stack = ExitStack()
         stack.enter_context(leftovers.ended_if_killed())
         config.add_cleanup(stack.close)

@@ -5,7 +5,6 @@ double fork. A program that starts with an empty environment needs `setpriv --pd
 """
 
 import os
-import select
 import signal
 import subprocess
 import sys
@@ -20,13 +19,11 @@ PATIENCE_S = 30  # Docker stops its containers first
 def ended_if_killed():
     """Watch this process from another session. After a normal end, `--keep` keeps its lab."""
     name = f"TEST_RUN_{os.urandom(8).hex()}"
-    own = os.pidfd_open(os.getpid())
     watcher = subprocess.Popen(
-        [sys.executable, "-IS", __file__, str(own), name],
+        [sys.executable, "-IS", __file__, str(os.getpid()), name],
         stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-        pass_fds=[own], start_new_session=True, cwd="/",
+        start_new_session=True, cwd="/",
     )  # fmt: skip
-    os.close(own)
     os.environ[name] = "1"
     try:
         yield
@@ -57,5 +54,6 @@ def end(name):
 
 
 if __name__ == "__main__":
-    select.select([int(sys.argv[1])], [], [])
+    while os.getppid() == int(sys.argv[1]):  # not every build of Python has os.pidfd_open
+        time.sleep(0.2)
     end(sys.argv[2])

@@ -1,11 +1,12 @@
 """A killed run of pytest takes its servers with it, and nobody else's."""
 
 import os
-import select
 import subprocess
 import sys
+import time
 from contextlib import ExitStack, suppress
-from signal import SIGKILL, pidfd_send_signal
+from pathlib import Path
+from signal import SIGKILL
 
 import pytest
 
@@ -21,14 +22,22 @@ def test_it():
 """
 
 
-def ends(pidfd, seconds):
-    return bool(select.select([pidfd], [], [], seconds)[0])
+def runs(pid):
+    with suppress(OSError):
+        return b"600" in Path(f"/proc/{pid}/cmdline").read_bytes()  # a zombie has none
+    return False
 
 
-def kill(pidfd):
-    with suppress(ProcessLookupError):
-        pidfd_send_signal(pidfd, SIGKILL)
-    os.close(pidfd)
+def ends(pid, seconds):
+    deadline = time.monotonic() + seconds
+    while runs(pid) and time.monotonic() < deadline:
+        time.sleep(0.1)
+    return not runs(pid)
+
+
+def kill(pid):
+    if runs(pid):
+        os.kill(pid, SIGKILL)
 
 
 @pytest.mark.parametrize("is_killed", [True, False])
@@ -44,8 +53,10 @@ def test_a_server_ends_only_with_a_killed_run(tmp_path, is_killed):
             subprocess.Popen(argv, cwd=tmp_path, env=env, start_new_session=True, **pipes)
         )
         line = next(line for line in run.stdout if "server" in line)
-        server = os.pidfd_open(int(line.split()[-1]))
+        server = int(line.split()[-1])
         stack.callback(kill, server)
+        while not runs(server):  # during exec, it has no command line
+            assert Path(f"/proc/{server}").exists()
         if is_killed:
             os.killpg(run.pid, SIGKILL)
         run.stdin.close()

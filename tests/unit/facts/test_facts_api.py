@@ -167,7 +167,10 @@ users:
 
 
 def lines(command: str) -> list[str]:
-    done = subprocess.run(["sh", "-c", command], capture_output=True, text=True, check=True)
+    env = {"PATH": "/usr/bin:/bin"}  # Debian's python3, as on a machine
+    done = subprocess.run(
+        ["sh", "-c", command], env=env, capture_output=True, text=True, check=True
+    )
     return done.stdout.splitlines()
 
 
