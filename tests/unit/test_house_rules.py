@@ -131,7 +131,7 @@ def test_every_phase_is_in_a_deploy() -> None:
 def test_the_site_package_imports_no_derived_code() -> None:
     found = {name for file in files("homelab/site") for name in imports(tree(file))}
     ours = {".".join(name.split(".")[:2]) for name in found if name.startswith("homelab.")}
-    allowed = ("site", "versions", "artefacts", "formats", "hints", "installation")
+    allowed = ("site", "versions", "artefacts", "formats", "hints", "installation", "presence")
     assert ours <= {f"homelab.{name}" for name in allowed}
 
 
