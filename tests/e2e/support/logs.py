@@ -67,8 +67,8 @@ def pytest_runtest_makereport(
         dest.mkdir(parents=True, exist_ok=True)
         # pytest prints it only when the whole suite has ended.
         (dest / f"pytest-{report.when}.txt").write_text(report.longreprtext)
-        if item.get_closest_marker("foundation"):
-            item.session.shouldfail = f"{item.name} failed, and all else builds on it"
+    if report.failed and item.get_closest_marker("foundation"):  # also if no lab has come up
+        item.session.shouldfail = f"{item.name} failed, and all else builds on it"
     return report
 
 

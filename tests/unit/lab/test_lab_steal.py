@@ -67,3 +67,31 @@ def test_the_labs_teardown_knows_whether_the_last_test_failed(tmp_path, passes):
         capture_output=True, text=True, cwd=tmp_path, env={"PYTHONPATH": str(REPO)},
     )  # fmt: skip
     assert f"keeps the lab: {not passes}" in ran.stdout
+
+
+NO_LAB = """
+import pytest
+
+
+@pytest.fixture(scope="session")
+def lab():
+    raise OSError("the build has failed")
+
+
+@pytest.mark.foundation
+def test_deploy(lab): ...
+
+
+def test_next(lab): ...
+"""
+
+
+def test_a_lab_that_does_not_come_up_ends_the_run(tmp_path):
+    (tmp_path / "conftest.py").write_text(CONFTEST.format(steal=0))
+    (tmp_path / "test_it.py").write_text(NO_LAB)
+    ran = subprocess.run(
+        [sys.executable, "-m", "pytest", "-p", "tests.e2e.support.logs", tmp_path],
+        capture_output=True, text=True, cwd=tmp_path, env={"PYTHONPATH": str(REPO)},
+    )  # fmt: skip
+    assert "the build has failed" in ran.stdout
+    assert " 1 error in " in ran.stdout
