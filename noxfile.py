@@ -38,6 +38,7 @@ CHECKERS = (
         "dosfstools",
         "e2fsprogs",
         "python3",
+        "kmod",
     ),
 )
 CHROMIUM = "chromium-headless-shell"  # it needs no display
