@@ -6,7 +6,7 @@ import base64
 from collections.abc import Iterator
 from contextlib import suppress
 
-from homelab.site import runtimes
+from homelab.site import derived, runtimes
 from homelab.site.git_remote import long_form, ssh_server
 from homelab.site.model import Site
 from homelab.site.power_switches import read_password
@@ -26,6 +26,17 @@ def warnings(site: Site) -> Iterator[str]:
     url = (site.platform.repository if site.platform else None) or ""
     if "://" not in url and (meant := long_form(url)) and ssh_server(meant) != ssh_server(url):
         yield f'the number in platform.repository is read as a folder; for a port, write "{meant}"'
+    servers = site.network.ntp
+    if derived.has_ceph(site) and (len(servers) > 1 or any(map(_is_pool, servers))):
+        yield (
+            f"with network.ntp={servers!r}, machines may follow different time servers, but Ceph "
+            "needs their clocks within 50 ms; remove that setting, or name a single server"
+        )
+
+
+def _is_pool(server: str) -> bool:
+    """Whether each lookup of this name may give another server: https://www.ntppool.org/use.html"""
+    return f".{server}".lower().rstrip(".").endswith(".pool.ntp.org")
 
 
 def _passwords(site: Site) -> Iterator[tuple[str, str]]:

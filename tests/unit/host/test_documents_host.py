@@ -11,6 +11,7 @@ import pytest
 from deploys.host.documents import host, sysctls
 from deploys.kubeadm.documents.components import SHUTDOWN_GRACE_S
 from homelab.documents.traits import Traits
+from homelab.site import doubts
 from tests.unit.documents.document_sites import BARE, lab, rack, shell, stage, text, tool
 
 BLACKLISTED = ("containerd.io", "haproxy", "containerdXio")
@@ -111,3 +112,23 @@ def test_with_ceph_all_machines_ask_one_time_server(data_disks, ntp, servers) ->
         found = dict(line.split("=") for line in conf.splitlines() if "=" in line)
         assert found.get("NTP", found["FallbackNTP"]).split() == servers
         assert found.get("PollIntervalMaxSec") == ("256" if data_disks else None)
+
+
+@pytest.mark.parametrize(
+    ("data_disks", "ntp", "warns"),
+    [
+        (("S1",), ("192.168.0.1", "192.168.0.2"), True),
+        (("S1",), ("0.debian.pool.ntp.org",), True),
+        (("S1",), ("pool.ntp.org",), True),
+        (("S1",), ("192.168.0.1",), False),
+        (("S1",), (), False),
+        ((), ("0.debian.pool.ntp.org", "1.debian.pool.ntp.org"), False),
+    ],
+)
+def test_check_warns_if_cephs_machines_may_follow_different_clocks(data_disks, ntp, warns):
+    first, *others = rack().machines
+    site = rack().replace(
+        machines=(first.replace(data_disks=data_disks), *others),
+        network=rack().network.replace(ntp=ntp),
+    )
+    assert any("name a single server" in text for text in doubts.warnings(site)) == warns
