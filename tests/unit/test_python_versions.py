@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 import subprocess
 import sys
 import tomllib
@@ -22,6 +23,16 @@ def test_an_older_python_is_told_which_one_it_needs():
     )
     assert done.returncode == 1
     assert done.stderr.startswith(f"error: x99-homelab needs Python {wanted}, but {sys.executable}")
+
+
+def test_the_commands_in_the_manual_and_in_hints_name_the_required_python():
+    wanted = (shell.ROOT / ".python-version").read_text().strip()
+    files = [
+        *shell.ROOT.glob("docs/**/*.md"),
+        *(shell.ROOT / name for name in ("README.md", "operations/pyinfra_inside/table.py")),
+    ]
+    named = re.compile(r"(?:\bpython|uv python install |--reinstall -p )(3\.\d+)")
+    assert {version for file in files for version in named.findall(file.read_text())} == {wanted}
 
 
 def test_a_program_with_newer_syntax_is_not_sent(tmp_path):
