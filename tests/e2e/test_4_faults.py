@@ -3,22 +3,18 @@
 from __future__ import annotations
 
 from contextlib import nullcontext
+from itertools import count
 
 import pytest
 
 from homelab.site import derived
-from homelab_tools.probe.results import NOT_SEEN_S
 from tests.e2e.support.faults import FAULTS, PLANNED, Fault
 from tests.e2e.support.health import RENEWED_S, nodes_stay_ready, wait_until_healthy
+from tests.e2e.support.limits import Downtimes
 from tests.e2e.support.measuring import measure
 from tests.e2e.support.report import Report
 from tests.e2e.support.rig import Rig
 
-# The targets apply to a machine that does nothing else; the report compares the results with them.
-# A test fails only if a result is so bad that a busy machine cannot be the reason. On emulated
-# machines only two things count: no confirmed write is lost, and the cluster recovers by itself.
-REGRESSION = 5.0
-UNSEEN_S = 3.0
 # Two machines may both hold the VIP for one advert interval, until each has received the other's
 # advert. The probe measures up to one of its own intervals more at both ends. keepalived reacts a
 # little later if all cores are busy, for example while a machine boots.
@@ -42,7 +38,8 @@ def test_a_fault(rig: Rig, report: Report, repeats: int, fault: Fault) -> None:
         pytest.skip(f"only with {fault.cni}")
     stored = report.rows.get(fault.name)
     keeps_five = stored and repeats < 5 <= len(stored.runs) and report.folder.name != "latest"
-    for number in range(repeats):
+    downtimes = Downtimes()
+    for number in count():
         wait_until_healthy(rig, heard_s=RENEWED_S)
         with nodes_stay_ready(rig) if fault.aims is PLANNED else nullcontext():
             measured = measure(rig, fault, rig.unique(f"{fault.name}-{number}"))
@@ -54,12 +51,11 @@ def test_a_fault(rig: Rig, report: Report, repeats: int, fault: Fault) -> None:
         assert not broken, broken
         never = [name for name, gap in measured.outages.items() if not gap.over]
         assert not never, f"not back: {never}"
+        # Emulated machines only have to keep every confirmed write, and to recover by themselves.
         for name, aim in report.aims(fault, measured).items() if not rig.emulated else ():
             if name == "ingress" and (rig.on_vms or not derived.dmz_moves(rig.site)):
                 continue  # not measured, or away with its machine
-            limit = aim * REGRESSION if aim else UNSEEN_S + NOT_SEEN_S
-            outage = measured.outages[name].seconds
-            assert outage <= limit, f"{name} were out for {outage:.2f} s; the aim is {aim:g} s"
+            downtimes.add(name, measured.outages[name].seconds, aim)
         if fault.bad_s:
             assert measured.bad["service"].attempts
             assert all(bad.seconds <= fault.bad_s for bad in measured.bad.values()), measured.bad
@@ -68,5 +64,8 @@ def test_a_fault(rig: Rig, report: Report, repeats: int, fault: Fault) -> None:
             # While the probe itself was blocked, it could not see whether one of the two had given
             # up the VIP.
             assert measured.shared_vip <= advert + 2 * PACE_S + BUSY_S + measured.blind
-        if fault.between and number + 1 < repeats:
+        if number + 1 >= repeats and not downtimes.need_another_run():
+            break
+        if fault.between:
             fault.between(rig, measured.victim)
+    assert not downtimes.too_long()
