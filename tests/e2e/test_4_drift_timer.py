@@ -100,10 +100,12 @@ def place(rig: Rig, name: str) -> None:
 
 def copy(rig: Rig, name: str, folder: Path, parts: Sequence[str], into: str) -> None:
     """Copies parts of a folder with tar over SSH; all users can read them."""
-    tar = ["tar", "-C", str(folder), "--mode=a+rX", "--exclude=__pycache__", "-cf", "-", *parts]
+    # With -C and the clone's path, a change of any file would void the suite's record.
+    paths = [f"./{part}" for part in parts]
+    tar = ["tar", "--mode=a+rX", "--exclude=__pycache__", "-cf", "-", *paths]
     there = shlex.quote(into)
     unpack = rig.lab.ssh_argv(name, f"mkdir -p {there} && tar -C {there} -xf -")
-    with subprocess.Popen(tar, stdout=subprocess.PIPE) as pack:
+    with subprocess.Popen(tar, cwd=folder, stdout=subprocess.PIPE) as pack:
         subprocess.run(unpack, stdin=pack.stdout, check=True, timeout=RUN_S)
     assert pack.returncode == 0
 

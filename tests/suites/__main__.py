@@ -150,6 +150,9 @@ def run(suite: Suite, options: Sequence[str], collect: bool) -> results.Result:
         result = test(suite, words, variables, file)
         try:
             use = collection.gather(folder, [*PYTEST, *words])
+            # The collector ignores pytest's listings, but a new file there may have new tests.
+            folders = (one for test in suite.tests for one, _, _ in (REPO / test).walk())
+            use.listed |= {str(one.relative_to(REPO)) for one in folders}
             used = usage.encode(REPO, result.commit, use)
             marks = usage.decode(REPO, result.commit, used)
             edited = usage.edited(REPO, result.commit, marks, began)

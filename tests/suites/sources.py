@@ -56,7 +56,7 @@ def meaning(path: str, content: bytes) -> object:
         found = module(path, content)
         return (found.top, found.units) if found else text
     if path.endswith(".sh"):
-        return re.findall(r"\A#!.*", text), _COMMENTS.sub("", text)
+        return re.findall(r"(?m)^\s*#!.*", text), _COMMENTS.sub("", text)
     if path.endswith((".toml", "uv.lock")):
         try:
             return tomllib.loads(text)
@@ -116,7 +116,8 @@ def _imports(node: ast.Import | ast.ImportFrom) -> Iterator[Statement]:
     above = f"{'.' * node.level}{node.module or ''}." if isinstance(node, ast.ImportFrom) else ""
     for one in node.names:
         name = one.asname or one.name.partition(".")[0]
-        yield Statement(one.name if one.asname else "", name, above + one.name)
+        how = "lazy " * bool(node.is_lazy) + (one.name if one.asname else "")
+        yield Statement(how, name, above + one.name)
 
 
 def _is_text(node: ast.stmt) -> bool:

@@ -68,7 +68,7 @@ def rig():
 FILES = {
     "deploys/code.py": CODE,
     **dict.fromkeys(("deploys/killed.py", "deploys/sent.py", "deploys/unused.py"), TWO),
-    "deploys/sent.sh": "#!/bin/sh\n# A comment.\necho sent\n",
+    "deploys/sent.sh": "#!/bin/sh\n# A comment.\necho sent\ncat <<E\n#!/bin/true\nE\n",
     "homelab_tools/__init__.py": "",
     "homelab_tools/probe.py": f"import sys\nprint(sys.gettrace())\n{TWO}",
     "platform/app.yaml": "# A comment.\n#   image: old\nkind: Pod\n",
@@ -143,6 +143,7 @@ VOIDING = (
     ("deploys/code.py", NEVER, f"{NEVER}, unused\nfrom deploys import unused", TOP),
     ("deploys/code.py", NEVER, f"{NEVER}, gevent\nimport gevent", TOP),
     ("deploys/code.py", "from functools", "from other", TOP),
+    ("deploys/code.py", "from functools", "lazy from functools", TOP),
     ("deploys/code.py", "seconds = 10", "seconds = 9", TOP),
     ("deploys/code.py", "@cache\ndef never", "def never", TOP),
     ("deploys/code.py", "option=False", "option=print()", TOP),
@@ -158,6 +159,7 @@ VOIDING = (
     ("deploys/sent.py", "2", "3", ""),
     ("deploys/sent.sh", "echo", "printf", ""),
     ("deploys/sent.sh", "/sh", "/bash", ""),
+    ("deploys/sent.sh", "/true", "/false", ""),
     ("platform/app.yaml", "old", "new", ""),
     ("platform/listed/sub/b", "", "b", " (new)"),
     ("platform/listed/a", "", None, " (deleted)"),
@@ -212,6 +214,15 @@ def test_a_failed_collection_fails_no_test_and_voids_the_record(run, line, capsy
     clone = run(line)
     assert "this record is void: what its run has used was not" in capsys.readouterr().out
     assert [*clone.stale([ONE])] == ["one"]
+
+
+def test_a_new_file_in_a_suites_folder_voids_its_record(tmp_path, monkeypatch):
+    suite, test = Suite("folder", "", ("tests/all",)), "def test_it():\n    pass\n"
+    clone = Clone(tmp_path / "clone", monkeypatch, {"tests/all/below/test_a.py": test})
+    assert command.run_all([(suite, [])], command.RESULTS) == 0
+    assert clone.stale([suite]) == {}
+    clone.write("tests/all/below/test_b.py", test)
+    assert clone.stale([suite]) == {"folder": "tests/all/below/test_b.py (new)"}
 
 
 def test_a_suite_runs_although_the_collector_cannot_start(run, monkeypatch):
