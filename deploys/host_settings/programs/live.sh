@@ -5,7 +5,7 @@
 differences() {
 	for module in $modules; do
 		# It prints nothing for a module that is loaded or built in, also by an alias.
-		! modprobe --dry-run --verbose "$module" 2>&1 | grep -qE '^insmod |FATAL' ||
+		[ -z "$(modprobe --dry-run --verbose "$module" 2>/dev/null || echo failed)" ] ||
 			echo "the module $module is not loaded"
 	done
 	printf %s "$sysctls" | while read -r name _ value; do

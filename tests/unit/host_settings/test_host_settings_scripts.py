@@ -22,6 +22,7 @@ TTL, PORTS, MEMORY = (
 STATE = f"""sysctl {TTL} {PORTS} {MEMORY}
 find /etc /var -path '/etc/alternatives' -prune -o -printf '%p %y %m %u %l\\n' | sort
 cat /etc/old.conf /etc/link /etc/target"""
+WITHOUT_MODPROBE = "mount -t tmpfs none /usr/sbin; ! command -v modprobe"
 
 
 @pytest.fixture
@@ -170,6 +171,23 @@ def test_preflight_names_what_the_machine_does_not_have(machine):
     assert ("no_such" in module, "vm.swapiness" in sysctl, "sysctl.d" in folder) == (True,) * 3
     assert [*preflight.problems(said, installs=True)] == [folder]
     assert "no_such is not loaded" in wrong(machine, documents.layer(lab(), host))
+
+
+def test_a_module_that_an_install_line_keeps_out_is_not_loaded(machine):
+    """The second line makes modprobe print a warning, which says nothing about the module."""
+    machine.write("/etc/modprobe.d/cis.conf", "install kept_out /bin/true\nnonsense here\n")
+    host = Host(modules=("kept_out",))
+    assert apply(machine, host).code != 0
+    assert "kept_out is not loaded" in machine.sh(documents.layer(lab(), host).live).out
+
+    machine.write("/sys/module/kept_out/initstate", "live\n")
+    assert apply(machine, host).code == 0
+
+
+def test_a_module_is_not_taken_for_loaded_without_modprobe(machine):
+    machine.does(WITHOUT_MODPROBE)
+    live = documents.layer(lab(), Host(modules=("nfs",))).live
+    assert "nfs is not loaded" in machine.sh(live).out
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can create device files")
