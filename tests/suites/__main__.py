@@ -47,12 +47,9 @@ def main(words: Sequence[str]) -> int:
         words = [*words[1:], words[0]]
     names = list(takewhile(re.compile(r"\w[\w-]*").fullmatch, words))
     options = list(words[len(names) :])
-    for name in names:
-        if name not in (known := [*SUITES, *MERGED]):
-            like = "".join(f" Is it {one}?" for one in difflib.get_close_matches(name, known, 1))
-            print(f"no suite {name!r}.{like} See: ./nox -s e2e -- --list", file=sys.stderr)
-            return 2
     named = SUITES | {part.name: part for part in PARTS.values()}
+    if refuse_unknown(names, [*named, *MERGED], "suite", "e2e"):
+        return 2
     present = dict.fromkeys(new for name in names for new in MERGED.get(name, (name,)))
     suites = [named[name] for name in present]
     match options:
@@ -82,13 +79,14 @@ def main(words: Sequence[str]) -> int:
 def release(words: Sequence[str]) -> int:
     """./nox -s release -- [PART…] [--all|--list|--stale]
 
-    Without a PART, it runs each part whose record is void; --stale names the change.
-    With --all, it runs every part.
+    (nothing)   each part whose record is void
+    --all       every part
+    --list      the parts, each with its last result, even if that is void
+    --stale     the void records, each with the change that voids it; exit code 1 if any
     """
     names = [word.removeprefix("release-") for word in words if not word.startswith("-")]
     options = [word for word in words if word.startswith("-")]
-    if unknown := [name for name in names if name not in PARTS]:
-        print(f"no part {unknown[0]!r}. The parts: {' '.join(PARTS)}", file=sys.stderr)
+    if refuse_unknown(names, [*PARTS], "part", "release"):
         return 2
     if options not in ([], ["--all"], ["--list"], ["--stale"]):
         print(f"{inspect.getdoc(release)}\nThe parts: {' '.join(PARTS)}", file=sys.stderr)
@@ -102,6 +100,16 @@ def release(words: Sequence[str]) -> int:
     return show_stale(parts)
 
 
+def refuse_unknown(names: Sequence[str], known: Sequence[str], kind: str, session: str) -> bool:
+    """Print an error for the first unknown name, and return whether there is one."""
+    for name in names:
+        if name not in known:
+            like = "".join(f" Is it {one}?" for one in difflib.get_close_matches(name, known, 1))
+            print(f"no {kind} {name!r}.{like} See: ./nox -s {session} -- --list", file=sys.stderr)
+            return True
+    return False
+
+
 def show_list(suites: Sequence[Suite]) -> int:
     for suite in suites:
         show({suite.name: suite.about, "": results.summary(results.read(RESULTS, suite))})
@@ -110,7 +118,7 @@ def show_list(suites: Sequence[Suite]) -> int:
 
 def show(lines: dict[str, str]) -> None:
     for name, text in lines.items():
-        print(f"{name:16} {text}")
+        print(f"{name:26} {text}")
 
 
 def show_stale(suites: Sequence[Suite]) -> int:

@@ -6,7 +6,6 @@ import json
 import subprocess
 from dataclasses import asdict, dataclass
 from hashlib import sha256
-from itertools import islice
 from pathlib import Path
 
 from tests.suites import usage
@@ -82,15 +81,15 @@ def why_stale(repo: Path, suite: Suite, last: Result | None) -> str:
     if not last.good:
         return "its last run failed"
     if not last.used:
-        return last.unknown or "its record does not say what the run has used"
+        return last.unknown or "its record is of an older kind, which any change voids"
     if last.uncommitted:
         return "it last ran on code that was not committed"
     if last.definition != definition(suite):
         return "its tests or options in tests/suites have changed"
     try:
         marks = usage.decode(repo, last.commit, last.used)
-        found = list(islice(usage.changes(repo, last.commit, marks), SHOWN + 1))
+        found = list(usage.changes(repo, last.commit, marks))
     except usage.UnknownError as error:
         return str(error)
-    named = ", ".join(found[:SHOWN]) + " and more" * (len(found) > SHOWN)
+    named = ", ".join(found[:SHOWN]) + f" and {len(found) - SHOWN} more" * (len(found) > SHOWN)
     return named and f"changed since {last.commit[:7]}: {named}"

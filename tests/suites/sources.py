@@ -15,6 +15,7 @@ from homelab.shell import _COMMENTS
 VERSION = ("homelab/installation.py", "VERSION")
 _OF_LINES = {
     "Vagrantfile": r"#",
+    ".gitignore": r"#",
     ".lua": r"--(?!\[\[)",
     ".go": r"// ",
     ".js": r"//",
@@ -31,6 +32,7 @@ class Statement:
     code: str
     name: str = ""  # if it does nothing but bind this name
     source: str = ""  # the dotted name that it imports
+    title: str = ""  # for messages
 
 
 @dataclass
@@ -55,7 +57,7 @@ def meaning(path: str, content: bytes) -> object:
     if path.endswith(".py"):
         found = module(path, content)
         return (found.top, found.units) if found else text
-    if path.endswith(".sh"):
+    if path.endswith(".sh") or path == "nox":
         return re.findall(r"(?m)^\s*#!.*", text), _COMMENTS.sub("", text)
     if path.endswith((".toml", "uv.lock")):
         try:
@@ -96,7 +98,8 @@ def module(path: str, content: bytes) -> Module | None:
         elif isinstance(node, Function) and not node.decorator_list:
             found.top.append(Statement(ast.dump(node), node.name))
         else:
-            found.top.append(Statement(ast.dump(node)))
+            title = f"class {node.name}" if isinstance(node, ast.ClassDef) else ""
+            found.top.append(Statement(ast.dump(node), title=title))
     return found
 
 

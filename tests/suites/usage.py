@@ -145,7 +145,9 @@ def _in_module(
         own = one.loads - other.words
         return [s for s in one.top if s.name not in own or _runs_more(repo, marks, s.source)]
 
-    return "" if top(old, new) == top(new, old) else "module level"
+    before, after = top(old, new), top(new, old)
+    titles = (one.title for one in before if one.title and one not in after)
+    return "" if before == after else next(titles, "module level")
 
 
 def _runs_more(repo: Path, marks: Mapping[str, str], source: str) -> bool:
@@ -207,5 +209,5 @@ def _git(repo: Path, commit: str, *words: str) -> bytes:
     command = ["git", "--no-optional-locks", "-C", str(repo), *words]
     done = subprocess.run(command, capture_output=True, check=False)
     if done.returncode:
-        raise UnknownError(f"this clone does not have its commit {commit[:7]}")
+        raise UnknownError(f"this clone lacks its commit {commit[:7]}; try git fetch --unshallow")
     return done.stdout

@@ -97,13 +97,19 @@ def test_a_release_goes_on_where_it_stopped_until_an_unknown_file_changes(
     assert "suite 1 of 1, release-b" in capsys.readouterr().out
     assert command.main(["--release", "--all"]) == 0
     assert "suite 2 of 2, release-b" in capsys.readouterr().out
-    clone.commit("other.txt", "any source")
+    for name in "abcde":
+        clone.write(f"{name}.txt", "any source")
     assert command.main(["--release", "--stale"]) == 1
+    assert "c.txt (new) and 2 more" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(
     ("words", "listed"),
-    [("--release release-faults --list", "release-faults"), ("--list backup", "backup")],
+    [
+        ("--release release-faults --list", "release-faults"),
+        ("release-faults --list", "release-faults"),
+        ("--list backup", "backup"),
+    ],
 )
 def test_a_listed_name_can_be_typed_before_or_after_the_option(words, listed, capsys):
     assert command.main(words.split()) == 0
@@ -142,6 +148,8 @@ def test_a_suite_that_skips_everything_has_not_passed(clone):
 def test_a_mistyped_name_runs_nothing(capsys):
     assert command.main(["quick", "bakup"]) == 2
     assert "Is it backup?" in capsys.readouterr().err
+    assert command.main(["--release", "deploy", "patch"]) == 2
+    assert "Is it patches?" in capsys.readouterr().err
 
 
 def test_the_names_of_merged_suites_run_each_successor_once(monkeypatch):

@@ -74,6 +74,7 @@ FILES = {
     "platform/app.yaml": "# A comment.\n#   image: old\nkind: Pod\n",
     **dict.fromkeys(("platform/listed/a", "docs/given.md", "docs/folder/a", "docs/lab.md"), "a"),
     "Vagrantfile": "# A comment.\nboxes = 1\n",
+    "nox": "#!/bin/sh\n# A comment.\nexec nox\n",
     "uv.lock": "version = 1\n",
     "tests/conftest.py": START + RIG,
     "tests/lab/test_1_deploy.py": START + "def test_it(rig): code.deploy()",
@@ -131,6 +132,8 @@ HARMLESS = (
     ("platform/app.yaml", "A comment.", "Another one."),
     ("platform/listed/a", "a", "b"),
     ("Vagrantfile", "A comment.", "Another one."),
+    ("nox", "A comment.", "Another one."),
+    (".gitignore", "\n", "\n# A comment.\n"),
     ("uv.lock", "\n", "  # A comment.\n"),
     ("tests/other/conftest.py", "", TWO),
 )
@@ -144,11 +147,11 @@ VOIDING = (
     ("deploys/code.py", NEVER, f"{NEVER}, gevent\nimport gevent", TOP),
     ("deploys/code.py", "from functools", "from other", TOP),
     ("deploys/code.py", "from functools", "lazy from functools", TOP),
-    ("deploys/code.py", "seconds = 10", "seconds = 9", TOP),
+    ("deploys/code.py", "seconds = 10", "seconds = 9", " (class Settings)"),
     ("deploys/code.py", "@cache\ndef never", "def never", TOP),
     ("deploys/code.py", "option=False", "option=print()", TOP),
     ("deploys/code.py", '"""Nothing yet."""', "return 1", TOP),
-    ("deploys/code.py", "    def idle", "    def __eq__", TOP),
+    ("deploys/code.py", "    def idle", "    def __eq__", " (class Settings)"),
     ("tests/lab/test_one.py", "def python", "def test_new():\n    pass\ndef python", TOP),
     ("homelab_tools/probe.py", "import sys", "import sys, os", ""),
     ("deploys/code.py", "BASE = 5", "BASE = 5\ndef cache(function):\n    pass", TOP),
@@ -167,6 +170,7 @@ VOIDING = (
     ("docs/folder/a", "a", "b", ""),
     ("tests/lab/conftest.py", "", TWO, " (new)"),
     ("Vagrantfile", "1", "2", ""),
+    ("nox", "exec", "env", ""),
     ("uv.lock", "1", "2", ""),
     ("deploys/unknown.rb", "", "a", " (new)"),
 )
@@ -244,13 +248,11 @@ def test_a_record_is_void_if_it_is_old_damaged_or_of_other_tests(run):
     assert clone.stale([ONE]) == {}
     assert "have changed" in clone.stale([replace(ONE, options=("--all",))])["one"]
     last = results.read(command.RESULTS, ONE)
-    assert "does not have its commit" in results.why_stale(
-        clone.top, ONE, replace(last, commit="a")
-    )
+    assert "lacks its commit" in results.why_stale(clone.top, ONE, replace(last, commit="a"))
     assert "unknown format" in results.why_stale(clone.top, ONE, replace(last, used=last.used[4:]))
     file = command.RESULTS / "suites/one.json"
     new = ("definition", "used", "unknown")
     file.write_text(
         json.dumps({k: v for k, v in json.loads(file.read_text()).items() if k not in new})
     )
-    assert clone.stale([ONE]) == {"one": "its record does not say what the run has used"}
+    assert clone.stale([ONE]) == {"one": "its record is of an older kind, which any change voids"}
