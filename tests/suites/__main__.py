@@ -24,7 +24,7 @@ from itertools import takewhile
 from pathlib import Path
 from xml.etree import ElementTree
 
-from bench import tables
+from bench import headline, tables
 from homelab_tools.lab import debian
 from homelab_tools.lab.paths import REPO
 from homelab_tools.probe.results import describe_machine
@@ -138,6 +138,7 @@ def run_all(runs: Sequence[tuple[Suite, Sequence[str]]], folder: Path) -> int:
         results.write(folder, suite, done[suite.name])
         if folder == tables.FOLDER:  # the suite may have measured faults
             tables.update()
+            headline.update()
     show({name: f"{result}, {result.seconds / 60:.0f} min" for name, result in done.items()})
     return int(not all(result.good for result in done.values()))
 

@@ -5,6 +5,7 @@ import sys
 
 import pytest
 
+from bench import headline, tables
 from homelab_tools.lab.paths import REPO
 from tests.suites import __main__ as command
 from tests.suites import results
@@ -134,6 +135,16 @@ def test_a_run_on_uncommitted_code_proves_nothing_about_the_commit(clone):
     assert command.main(["one"]) == 0
     clone.write("docs/code.txt", "good")
     assert command.main(["--stale"]) == 1
+
+
+def test_a_recorded_run_also_updates_the_figures_of_the_readme(clone, monkeypatch, tmp_path):
+    monkeypatch.setattr(tables, "FOLDER", command.RESULTS)
+    monkeypatch.setattr(tables, "update", lambda: None)
+    monkeypatch.setattr(headline, "PICTURE", tmp_path / "picture.svg")
+    monkeypatch.setattr(headline, "README", tmp_path / "README.md")
+    headline.README.write_text("<!--headline-->outdated<!--/-->")
+    assert command.main(["one"]) == 0
+    assert headline.table() in headline.README.read_text()
 
 
 def test_a_part_of_a_suite_is_not_recorded(clone):
