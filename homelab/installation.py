@@ -3,7 +3,7 @@
 import sys
 from pathlib import Path
 
-VERSION = "0.4.0"  # pyproject.toml reads it here
+VERSION = "0.5.0"  # pyproject.toml reads it here
 
 PACKAGES = Path(__file__).resolve().parents[1]  # the clone, or site-packages
 _SHARE = PACKAGES / "homelab" / "share"
