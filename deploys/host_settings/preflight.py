@@ -34,13 +34,15 @@ def problems(output: str, installs: bool) -> Iterator[str]:
     """From the output of :func:`look_script`. If the deploy ``installs`` packages, they may bring
     modules, and a module may bring sysctls; a wrong name then fails in the deploy's step."""
     found = [line.partition(" ")[::2] for line in output.splitlines()]
-    loads = installs or any(kind == "unloaded" for kind, _ in found)
+    loads = installs or any(kind in ("unloaded", "no-modprobe") for kind, _ in found)
     for kind, name in found:
         if kind == "module" and not installs:
             yield (
                 f"host.modules: its kernel has no module {name}. Correct the name, or add the "
                 "module's package to host.packages"
             )
+        elif kind == "no-modprobe" and not installs:
+            yield 'host.modules: it has no modprobe. Add "kmod" to host.packages'
         elif kind == "sysctl" and not loads and not LATER.match(name):
             yield (
                 f"host.sysctls: its kernel has no {name}. Correct the name (`sudo sysctl -a` lists "

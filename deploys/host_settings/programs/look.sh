@@ -2,7 +2,10 @@
 # Prints what this machine lacks for its Host; preflight.py judges it.
 : "${paths?}" "${names?}" "${modules?}"
 for module in $modules; do
-	if ! steps=$(modprobe --dry-run --verbose "$module" 2>/dev/null); then
+	if ! command -v modprobe >/dev/null; then
+		echo no-modprobe
+		break
+	elif ! steps=$(modprobe --dry-run --verbose "$module" 2>/dev/null); then
 		echo "module $module"
 	elif [ -n "$steps" ]; then
 		echo "unloaded $module"

@@ -190,6 +190,16 @@ def test_a_module_is_not_taken_for_loaded_without_modprobe(machine):
     assert "nfs is not loaded" in machine.sh(live).out
 
 
+def test_the_preflight_names_a_missing_modprobe_once(machine):
+    machine.does(WITHOUT_MODPROBE)
+    host = Host(modules=("nfs", "iscsi_tcp"), sysctls={"fs.nfs.nlm_timeout": "10"})
+    said = machine.does(preflight.look_script(host))
+    (problem,) = preflight.problems(said, installs=False)
+    assert "kmod" in problem
+    assert not [*preflight.problems(said, installs=True)]
+    assert machine.does(preflight.look_script(Host())) == ""
+
+
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can create device files")
 def test_iscsi_disks_are_no_hardware_of_the_machine(machine):
     machine.does(
