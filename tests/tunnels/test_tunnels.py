@@ -41,7 +41,8 @@ envoy-gateway server >/run/gateway.log 2>&1 &
 
 
 @pytest.fixture(scope="module")
-def top(tmp_path_factory):
+def top(request, tmp_path_factory):
+    given.require_marked(request.session.items, NEEDS)
     return NEEDS.copy_starter(tmp_path_factory.mktemp("git") / "rack")
 
 

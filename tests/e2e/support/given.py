@@ -8,7 +8,8 @@ With the mark, a run that lacks something stops before it makes a lab.
 
 import shutil
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from dataclasses import astuple, dataclass, replace
+from itertools import chain
 from pathlib import Path
 
 import pytest
@@ -88,6 +89,8 @@ def _manifests(folder: str) -> list[tuple[str, str]]:
     return [(f"manifests/{folder}/{url.rpartition('/')[2]}", url) for url in urls]
 
 
-def require_marked(tests: Iterable[pytest.Item]) -> None:
-    for needs in dict.fromkeys(mark.args[0] for test in tests for mark in test.iter_markers(MARK)):
-        needs.require()
+def require_marked(tests: Iterable[pytest.Item], *more: Needs) -> None:
+    """End the run with one list of everything that these tests and ``more`` lack."""
+    marked = (mark.args[0] for test in tests for mark in test.iter_markers(MARK))
+    if fields := [*zip(*map(astuple, (*marked, *more)), strict=True)]:
+        Needs(*(tuple(dict.fromkeys(chain(*values))) for values in fields)).require()

@@ -1,13 +1,14 @@
 """A suite names all that it misses in the user's folder."""
 
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from homelab.artefacts import starter
 from homelab_tools.lab.given import VARIABLE
 from homelab_tools.lab.recipes import archive
-from tests.e2e.support.given import Needs
+from tests.e2e.support.given import Needs, require_marked
 
 NEEDS = Needs(("web:1",), ("argo-cd",), (("charts/a.tgz", "helm pull a"),))
 LINES = {
@@ -37,6 +38,19 @@ def missing(where: str) -> list[str]:
 def test_without_a_folder_all_is_missing(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv(VARIABLE, raising=False)
     assert missing(VARIABLE) == [*LINES.values()]
+
+
+def marked(*needs):
+    return SimpleNamespace(iter_markers=lambda _: [SimpleNamespace(args=[one]) for one in needs])
+
+
+def test_the_needs_of_all_tests_are_named_together_and_once(monkeypatch):
+    monkeypatch.delenv(VARIABLE, raising=False)
+    require_marked([marked()])
+    first, more = Needs(NEEDS.images), Needs(NEEDS.images, NEEDS.folders)
+    with pytest.raises(pytest.exit.Exception) as stop:
+        require_marked([marked(), marked(first), marked(Needs(files=NEEDS.files))], more)
+    assert stop.value.msg.split("\n  ")[1:] == [*LINES.values()]
 
 
 @pytest.mark.parametrize("path", LINES)
