@@ -41,7 +41,7 @@ def _tests(folder: str, names: Iterable[str]) -> tuple[str, ...]:
     )
 
 
-def _cluster(name, about, *tests, options=LONG, **environment) -> Suite:
+def _cluster(name, about, *tests, options=(*LONG, CILIUM), **environment) -> Suite:
     packages = _REGISTRY if {"3_runtime", "m_registries", "q_play"} & {*tests} else ()
     named = _tests("e2e", ("1_deploy", *tests))
     return Suite(name, about, named, options, environment, packages)
@@ -49,7 +49,7 @@ def _cluster(name, about, *tests, options=LONG, **environment) -> Suite:
 
 def _application(name, about, *tests) -> Suite:
     """Two cores run applications beside one control plane only."""
-    return _cluster(name, about, *tests, options=(*LONG, CILIUM), HOMELAB_CONTROL_PLANES="1")
+    return _cluster(name, about, *tests, HOMELAB_CONTROL_PLANES="1")
 
 
 def _failover(name, about, *tests, **environment) -> Suite:
@@ -92,6 +92,8 @@ _OF_MACHINES = [
                  drifts.RUNTIME, drifts.STATIC_PODS, drifts.CERTIFICATES)
     for drift in area
 ]  # fmt: skip
+# `drift-cluster` has Cilium, and would skip these.
+_OF_MACHINES += [d.name for d in drifts.DRIFTS if d.cni == "bridge" and d.name not in _OF_MACHINES]
 _OF_CLUSTER = [drift.name for drift in drifts.DRIFTS if drift.name not in _OF_MACHINES]
 _SAMPLE = ("ca-key-copied", "firewall-gone", "haproxy-edited", "one-byte-of-a-program",
            "manifest-edited", "one-more-admin")  # fmt: skip
@@ -121,23 +123,22 @@ _ALL = (
              "2_again", "3_cluster", "3_machines", "3_ports", "3_runtime", "9_bad_days", "4_vip",
              "8_drill", "9_walk"),
     _cluster("balancers", "balancers on machines of their own", "3_machines", "3_ports",
-             options=(), HOMELAB_BALANCERS="machines"),
+             options=(CILIUM,), HOMELAB_BALANCERS="machines"),
     _cluster("visitors", "TLS through the real gateway: a dead VIP holder, updates, an upgrade",
              "i_visitors", options=("--all", "--repeats=5", BRIDGE), HOMELAB_WORKERS="0"),
     _cluster("faults", "power loss, cut cables, lost packets, dead and hung programs, full disks",
              *_faults(*(fault.name for fault in FAULTS if fault.machines != "vms")),
-             "4_drift::the_deploy_restores_ciliums_settings", options=(*LONG, CILIUM)),
+             "4_drift::the_deploy_restores_ciliums_settings"),
     _cluster("flapping", "busy API servers, busy cores and lost packets; three and six adverts",
              "4_busy", "4_flapping"),
-    _cluster("drift-machines", "each drift of host, network, balancer, runtime and static pods",
-             *_drifts(*_OF_MACHINES)),
+    _cluster("drift-machines", "each drift of a machine, of static pods, and of `bridge`",
+             *_drifts(*_OF_MACHINES), options=(*LONG, BRIDGE)),
     _cluster("drift-cluster", "drift on broken machines; each drift of etcd, objects and modes",
              "4_drift_bad_days", *_drifts(*_OF_CLUSTER)),
     _cluster("drift-changes", "changes that have no rule are found, and normal work is none",
-             "4_drift_changes", options=(*LONG, CILIUM), HOMELAB_WORKERS="1"),
+             "4_drift_changes", HOMELAB_WORKERS="1"),
     _cluster("flux", "Flux syncs a private repository; drift trusts its records, not its labels",
-             "n_flux", options=(*LONG, CILIUM),
-             HOMELAB_CONTROL_PLANES="1", HOMELAB_WORKERS="1"),
+             "n_flux", HOMELAB_CONTROL_PLANES="1", HOMELAB_WORKERS="1"),
     _cluster("drift-service", "drift's reader and timer; notifications",
              "4_drift_reader", "4_drift_timer", "8_messages"),
     _cluster("kills-rolling", "Debian's updates and an upgrade are killed at each step",
@@ -156,7 +157,7 @@ _ALL = (
              "8_backup::one_control_plane_makes_a_backup_that_can_be_restored",
              "8_backup::the_command_makes_and_lists_a_backup_whose_age_the_status_shows",
              "8_backup::a_living_cluster_is_not_wiped_without_its_name",
-             "m_fencing", options=(*LONG, CILIUM)),
+             "m_fencing"),
     _failover("failover", "a worker loses power without fast failover; false alarms; the gateway",
               "the_gateway_ends_its_connections_to_a_dead_pod",
               "a_healthy_node_serves_again_although_the_services_have_died",
@@ -225,8 +226,7 @@ _ALL = (
           _tests("e2e", ["e_workstation", "1_deploy", "m_home_network", "d_thanos"]),
           (*LONG, CILIUM), {"HOMELAB_CONTROL_PLANES": "1"}),
     _cluster("rook-lab", "Rook in a cluster: a machine dies, updates under writes, backup",
-             "k_rook", options=(*LONG, CILIUM),
-             HOMELAB_CONTROL_PLANES="1"),
+             "k_rook", HOMELAB_CONTROL_PLANES="1"),
     Suite("ceph-block", "Ceph with 1.35: off, wake, an upgrade; VMs that mount RBD are fenced",
           _tests("e2e", ["k_ceph_block"]), (*LONG, BRIDGE, "--exitfirst"),
           {"HOMELAB_CONTROL_PLANES": "1"}),

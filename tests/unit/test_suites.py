@@ -7,6 +7,7 @@ import pytest
 
 from bench import headline, tables
 from homelab_tools.lab.paths import REPO
+from tests.e2e.support.drifts import DRIFTS
 from tests.suites import __main__ as command
 from tests.suites import results
 from tests.suites.release import PARTS
@@ -124,6 +125,22 @@ def test_the_parts_of_a_release_have_the_default_settings():
 
     others = [name for name, part in PARTS.items() if differs(part)]
     assert others == ["first-application", "bond", "cilium-bond", "metal", "simulation"]
+
+
+def pod_networks(suite):
+    return [one.removeprefix("--cni=") for one in suite.options if one.startswith("--cni=")]
+
+
+def test_each_suite_with_a_cluster_names_its_pod_network():
+    """Otherwise it depends on whether an earlier run has built Cilium."""
+    with_cluster = (one for one in SUITES.values() if "tests/e2e/" in " ".join(one.tests))
+    assert [one.name for one in with_cluster if len(pod_networks(one)) != 1] == []
+
+
+@pytest.mark.parametrize("drift", [one for one in DRIFTS if one.cni], ids=lambda one: one.name)
+def test_a_drift_of_one_pod_network_has_a_suite_with_that_network(drift):
+    having = (one for one in SUITES.values() if f"[{drift.name}]" in " ".join(one.tests))
+    assert [drift.cni] in map(pod_networks, having)
 
 
 def test_building_the_lab_counts_only_for_the_part_deploy():
