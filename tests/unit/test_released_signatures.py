@@ -57,9 +57,10 @@ def public_api(folder):
                 yield f"{module}:{name}"
 
 
-def test_the_public_api_of_0_4_0_takes_the_same_arguments(tmp_path):
-    """The other names that it added are internal."""
-    folder = unpack("30a72dd1", tmp_path / "old")
+@pytest.mark.parametrize("release", ["30a72dd1", "1a4a0dfd"])
+def test_the_public_api_takes_the_same_arguments(release, tmp_path):
+    """The other names that these releases added are internal."""
+    folder = unpack(release, tmp_path / "old")
     old = signatures(folder, public_api(folder))
     new = signatures(REPO, old)
     assert {"homelab.site:PowerSwitch", "homelab_tools.lab:Lab.fill_disk"} <= {*old}

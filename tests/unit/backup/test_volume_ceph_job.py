@@ -2,10 +2,12 @@
 real rbd."""
 
 import json
+import shutil
 import subprocess
 import time
 from collections import defaultdict
 from contextlib import nullcontext
+from pathlib import Path
 
 import pytest
 
@@ -15,6 +17,7 @@ from homelab import shell
 from tests.unit.backup import test_volume_ceph as files
 from tests.unit.storage.sites import block_volume
 
+RELEASE = Path(__file__).parents[1] / "released/1a4a0dfd/ceph-block.tar.gz"
 DATA = b"a disk"
 LEFT, FOREIGN = "homelab-backup-0123abcd", ["homelab-backup-before-upgrade", "mine"]
 
@@ -173,3 +176,36 @@ def test_homelab_backup_reads_all_while_the_job_awaits_its_retry(plane):
     stubs = "systemctl() { echo yes; }; journalctl() { :; }\n"
     subprocess.run(["sh", "-c", stubs + script], check=True)
     assert plane.reads() == (0, ["a", "b"])
+
+
+@pytest.fixture
+def released(plane, tmp_path):
+    """The image block/a with the backup and the metadata that 0.5.0 wrote."""
+    shutil.rmtree(tmp_path / "nas/volumes")
+    subprocess.run(["tar", "-C", tmp_path, "-xf", RELEASE], check=True)
+    plane.volumes = [block_volume("a")]
+    plane.notes |= json.loads((tmp_path / "image-meta.json").read_text())
+    return plane
+
+
+def test_an_image_of_0_5_0_goes_on_with_its_series(released):
+    (before,) = map(json.loads, released.notes["block/a"].values())
+    assert released.reads() == (0, ["a"])
+    (after,) = map(json.loads, released.notes["block/a"].values())
+    assert after.items() >= before.items()
+    tags = [one["tags"] for one in json.loads(released.restic("snapshots", "--json"))]
+    assert [{"disks/a", f"series={before['series']}"} <= {*one} for one in tags] == [True, True]
+
+
+def test_a_block_volume_of_0_5_0_is_restored_into_a_new_image(released, monkeypatch):
+    image = [bytes(len(DATA))]
+
+    def write(settings, target, chunks, size):
+        image[:] = chunks
+
+    released.notes.clear()
+    monkeypatch.setattr(ceph_images, "clients", lambda *_: [])
+    monkeypatch.setattr(ceph_images, "read", lambda *_: iter(image))
+    monkeypatch.setattr(ceph_images, "write", write)
+    released.command("restore", "ceph-block-pvc-a_disks_a", "disks/a", "cp1", "9999-12-31")
+    assert b"".join(image) == DATA

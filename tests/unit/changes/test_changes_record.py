@@ -18,6 +18,7 @@ from homelab.documents.document import Document, Layer
 from homelab.drift.finding import Finding
 from homelab.site.model import Machine
 
+RELEASE = Path(__file__).parents[1] / "released/1a4a0dfd/config-record"
 DEPLOY, DPKG = "homelab-deploy-by-me", "123"
 SECRET = "password=hunter2"
 KINDS = {"file", "left-out", "package", "sysctl", "module", "network", "unit", "password"}
@@ -431,3 +432,21 @@ def test_exactly_the_changes_by_hand_are_reported(box, seed):
         else:
             edit("mine")
         assert box.names() == [p for p in paths if any("mine" in line for line in lines[p])]
+
+
+def test_the_record_that_0_5_0_wrote_is_kept_and_finds_a_changed_line(box):
+    box.write("/etc/mäx 100%", "a\n")
+    for path, mode in ("/etc", 0o755), ("/etc/passwd", 0o644), ("/etc/mäx 100%", 0o644):
+        box.path(path).chmod(mode)
+    owner = f"{os.getuid()}:{os.getgid()}"  # root wrote it
+    written = items.load(str(RELEASE))
+    record = {k: v._replace(value=v.value.replace("0:0", owner)) for k, v in written.items()}
+    items.save(box.record.file, record)
+    box.record.start()
+    assert items.load(box.record.file) == record
+    assert box.findings() == []
+    box.write("/etc/passwd", "root\nother\n")
+    box.state["sysctl", "vm.swappiness"] = Item("1")
+    sysctl, file = box.findings()
+    assert sysctl.expected == "60"
+    assert "at line 2" in file.actual

@@ -13,6 +13,7 @@ from deploys.host_settings.programs import mounts
 from homelab.site import Host, HostMount, host_settings, validate
 from tests.unit.documents.document_sites import lab
 
+RELEASE = Path(__file__).parents[1] / "released/1a4a0dfd/fstab"
 OWN = "# mine\n/dev/vda / ext4 defaults 0 1\n/swap none swap sw\n"
 ROOT = "1 1 8:1 / / rw - ext4 /dev/vda rw\n"
 
@@ -196,3 +197,15 @@ def test_another_spelling_of_a_source_gets_the_right_one(written, meant):
     site = lab().replace(host=Host(mounts=(HostMount(path="/mnt/a", source=written),)))
     (fault,) = (one for one in validate.check(site, "site.py") if "mounts" in str(one))
     assert fault.fix == f'write "{meant}"'
+
+
+def test_the_lines_that_0_5_0_wrote_are_not_remounted_and_can_be_removed(model):
+    written = RELEASE.read_text().replace("/srv/", f"{model.fstab.parent}/")
+    model.fstab.write_text(written)
+    model.mounts = {model.disk.path: "/dev/sdb1", model.share.path: "nas:/media"}
+    model.publish()
+    both = (model.disk, model.share)
+    assert call(mounts.look, *both) == call(mounts.apply, *both) == []
+    assert model.fstab.read_text() == written
+    assert call(mounts.apply) == []
+    assert (model.fstab.read_text(), model.mounts) == (OWN, {})

@@ -14,8 +14,9 @@ from homelab.artefacts import bundle, contents, manifest, table
 from homelab.artefacts.__main__ import main
 from homelab.artefacts.errors import ArtefactError
 from homelab.site import Artefacts, load_site
-from homelab_tools.lab import LabError, host, netns, plan
+from homelab_tools.lab import LabError, host, netns, plan, ports, relay
 from homelab_tools.lab.access import Settings
+from homelab_tools.lab.paths import Paths
 
 
 @pytest.fixture(params=["222942a", "33e5448"])
@@ -99,3 +100,12 @@ def test_a_newer_format_is_refused_and_kept(written, site, name, tmp_path):
     with pytest.raises((ArtefactError, LabError), match=f"{name}: has format 2, .*git pull$"):
         use[name]()
     assert (written / name).read_text() == '{"format": 2}'
+
+
+def test_a_lab_of_0_5_0_keeps_its_ports(tmp_path, monkeypatch):
+    monkeypatch.setenv("HOMELAB_STATE_DIR", str(tmp_path))
+    monkeypatch.setattr(relay, "start", lambda *_: None)
+    (paths := Paths("lab")).state.mkdir(exist_ok=True)
+    shutil.copy(Path(__file__).with_name("released") / "1a4a0dfd/ports.json", paths.state)
+    ports.open_ports(paths, {"api": ("10.77.0.10", 8443), "page": ("10.77.0.201", 80)}, "")
+    assert ports.of(paths) == {"api": 40759, "page": 44735}

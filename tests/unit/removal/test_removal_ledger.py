@@ -2,6 +2,8 @@
 
 import itertools
 import random
+import shutil
+from pathlib import Path
 
 import pytest
 
@@ -10,6 +12,7 @@ from deploys.removal.ledger import FILES, Ledger, Stored, after_deploy, hash_of,
 from deploys.removal.reading import READ
 from homelab.paths import REMOVAL, REMOVED
 
+RELEASE = Path(__file__).parents[1] / "released/1a4a0dfd/removal.tar.gz"
 A, B, C = "a" * 64, "b" * 64, "c" * 64
 KNOWN = Ledger({A: "cp1", B: "w1"})
 NUMBERS = itertools.count()
@@ -86,3 +89,13 @@ def test_a_machine_stores_secrets_for_root_only(machine):
 def test_other_files_are_no_secrets():
     names = (f"own.{A[1:]}", f"member.{A}", f"disclosed.{B}b.w1", "*")
     assert parse([f"{REMOVAL}/{name}" for name in names]) == Stored()
+
+
+def test_the_secrets_that_0_5_0_wrote_keep_a_member_and_tell_a_removed_machine(machine):
+    shutil.copy(RELEASE, machine.path("/tmp/released.tar.gz"))
+    machine.does("tar -C / -xpf /tmp/released.tar.gz")
+    own, removed = map(hash_of, sorted({*machine.does(READ).split()}))
+    cp1 = stored(machine)
+    assert cp1 == Stored(own, Ledger({own: "cp1"}, {removed: "w1"}))
+    assert deployed(cp1.ledger, {"cp1": cp1}) == cp1.ledger
+    assert Stored(removed).is_removed(cp1.ledger)
