@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from homelab.documents.kept import FOLDER
+from homelab.paths import CONFIG_RECORD
 from homelab.site import derived
 from operations import guard
 from tests.e2e.support import fingerprint, sites
@@ -61,7 +62,8 @@ def test_a_changed_setting_causes_only_the_predicted_changes(rig: Rig) -> None:
     assert sorted(written) == sorted(rig.control_planes)
     paths = {line.split()[-1] for lines in written.values() for line in lines}
     assert "/etc/haproxy/haproxy.cfg" in paths
-    assert not {path for path in paths if "haproxy" not in path and not path.startswith(APPLIED)}
+    others = {path for path in paths if "haproxy" not in path and not path.startswith(APPLIED)}
+    assert others == {f"{CONFIG_RECORD}/record"}, "the record must accept the deploy's own change"
     assert not fingerprint.changed(running, fingerprint.running(rig)), "a reload is enough"
 
     back = deploy(rig, "change-back")
