@@ -11,13 +11,10 @@ BEFORE = "/run/homelab-manifests"  # in memory: after a boot all processes are n
 
 def remember_manifests() -> str:
     """Shell that stores the present manifests and process ids, before new manifests are written."""
-    lines = [FIND_STATIC_PODS, f"rm -rf {BEFORE}", f"mkdir {BEFORE}"]
-    for name in NAMES:
-        lines.append(
-            f"[ ! -e {FOLDER}/{name}.yaml ] || {{ cp {FOLDER}/{name}.yaml {BEFORE}/; "
-            f"static_pod_pids {name} > {BEFORE}/{name}.pids; }}"
-        )
-    return "\n".join(lines)
+    remember = shell.script(
+        "operations/remember_manifests.sh", names=NAMES, folder=FOLDER, before=BEFORE
+    )
+    return f"{FIND_STATIC_PODS}(\n{remember}\n)"  # a subshell spares the caller's variables
 
 
 def as_declared(name: str) -> str:

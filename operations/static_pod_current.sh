@@ -1,7 +1,8 @@
 # shellcheck shell=sh
 # Succeeds if a process has every flag of the manifest and was started for it. An old process counts
-# too if the manifest's text is the same as before: then kubelet does not restart the pod.
+# too if the manifest is the same as before, apart from comments: then kubelet does not restart the pod.
 : "${container?}" "${manifest?}" "${before?}"
+settings() { sed 's/[[:space:]]*$//; /^[[:space:]]*#/d; /^$/d' "$1" 2>/dev/null; }
 reason='it does not run'
 pids=$(static_pod_pids "$container") || reason='the container runtime does not answer'
 for pid in $pids; do
@@ -9,8 +10,9 @@ for pid in $pids; do
 		!flags { has[$0]; next }
 		sub(/^ *- --/, "--") && !($0 in has) { print "it runs without " $0; exit 1 }
 		END { if (!flags) exit 1 }' - flags=1 "$manifest") || continue
-	if grep -qx "$pid" "$before.pids" 2>/dev/null && ! cmp -s "$before.yaml" "$manifest"; then
-		reason='it has not been restarted yet'
+	if grep -qx "$pid" "$before.pids" 2>/dev/null &&
+		[ "$(settings "$before.yaml")" != "$(settings "$manifest")" ]; then
+		reason="it has not been restarted yet; kubelet starts it again if its process $pid ends"
 		continue
 	fi
 	echo 'it does'

@@ -124,6 +124,16 @@ def test_the_corrected_inventory_repairs_an_api_server_that_does_not_start(rig):
 
 
 @pytest.mark.long
+def test_the_deploy_removes_a_comment_from_a_manifest(rig):
+    """kubelet restarts no pod for a comment, so the deploy must not wait for a restart."""
+    machine, manifest = rig.control_planes[-1], f"{FOLDER}/kube-scheduler.yaml"
+    pid = rig.root(machine, f"echo '# - --v=4' >>{manifest}; pgrep -x kube-scheduler")
+    converge(rig, "comment-removed")
+    assert "--v=4" not in rig.root(machine, f"cat {manifest}")
+    assert rig.root(machine, "pgrep -x kube-scheduler") == pid
+
+
+@pytest.mark.long
 def test_the_deploy_restores_the_manifest_of_etcd(rig):
     machine = rig.control_planes[-1]
     rig.root(machine, f"rm {FOLDER}/etcd.yaml; while pgrep -x etcd; do sleep 1; done", 120)

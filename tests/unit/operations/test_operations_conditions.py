@@ -215,43 +215,84 @@ MANIFEST = """spec:
 """
 
 
-def test_an_old_static_pod_does_not_count_as_restarted(
-    sandbox: Sandbox,
-) -> None:
-    """Until then, the old API server and the old etcd are still healthy."""
-    machine = sandbox.machine("cp1")
-    machine.program("crictl", CRICTL)
-    machine.program("etcd", ENDLESS)
-    restarted = conditions.static_pods_current()[0]
+class StaticPod:
+    """etcd on a machine whose kubelet acts only when the test says so."""
 
-    def declare(heartbeat: int, patience: int) -> None:
-        """Writes the files as a change of the control plane's layer does."""
-        machine.does(manifests.remember_manifests())
+    def __init__(self, sandbox):
+        self.machine = sandbox.machine("cp1")
+        self.machine.program("crictl", CRICTL)
+        self.machine.program("etcd", ENDLESS)
+
+    def write(self, heartbeat, patience, more=""):
         text = MANIFEST.format(heartbeat=heartbeat, patience=patience)
-        machine.write(f"{kept.FOLDER}/etcd.yaml", text)
+        self.machine.write(f"{kept.FOLDER}/etcd.yaml", text + more)
 
-    def restart(heartbeat: int) -> None:
-        machine.does(
+    def declare(self, heartbeat, patience):
+        """Writes the files as a change of the control plane's layer does."""
+        self.machine.does(manifests.remember_manifests())
+        self.write(heartbeat, patience)
+
+    def restart(self, heartbeat):
+        self.machine.does(
             "pkill -x etcd; while pgrep -r RS -x etcd; do sleep 0.1; done; "
             "setsid /usr/local/bin/etcd --data-dir=/var/lib/etcd "
             f"--heartbeat-interval={heartbeat} >/dev/null 2>&1 </dev/null & "
             "until pgrep -r RS -x etcd; do sleep 0.1; done"
         )
 
-    declare(100, 8)
-    assert "etcd runs as its manifest says: it does not run" in gate_output(machine, restarted)
-    restart(100)
-    assert gate_output(machine, restarted) == ""
-    declare(250, 8)
-    assert "it runs without --heartbeat-interval=250" in gate_output(machine, restarted)
-    restart(250)
-    assert gate_output(machine, restarted) == ""
-    declare(250, 8)  # written again with the same text, so kubelet does not restart the pod
-    assert gate_output(machine, restarted) == ""
-    declare(250, 60)
-    assert "it has not been restarted yet" in gate_output(machine, restarted)
-    restart(250)
-    assert gate_output(machine, restarted) == ""
+    def gate(self):
+        return gate_output(self.machine, conditions.static_pods_current()[0])
+
+
+@pytest.fixture
+def etcd(sandbox):
+    pod = StaticPod(sandbox)
+    pod.declare(100, 8)
+    assert "etcd runs as its manifest says: it does not run" in pod.gate()
+    pod.restart(100)
+    assert pod.gate() == ""
+    return pod
+
+
+def test_an_old_static_pod_does_not_count_as_restarted(etcd):
+    """Until then, the old API server and the old etcd are still healthy."""
+    etcd.declare(250, 8)
+    assert "it runs without --heartbeat-interval=250" in etcd.gate()
+    etcd.restart(250)
+    assert etcd.gate() == ""
+    etcd.declare(250, 8)  # written again with the same text, so kubelet does not restart the pod
+    assert etcd.gate() == ""
+    etcd.declare(250, 60)
+    assert "it has not been restarted yet" in etcd.gate()
+    etcd.restart(250)
+    assert etcd.gate() == ""
+
+
+def test_a_pod_that_has_outlived_a_change_counts_when_the_change_is_undone(etcd):
+    etcd.declare(100, 60)
+    etcd.declare(100, 8)
+    assert etcd.gate() == ""
+
+
+def test_a_pod_that_has_outlived_a_change_does_not_count_when_the_change_is_repeated(etcd):
+    etcd.declare(100, 60)
+    etcd.declare(100, 60)
+    assert "it has not been restarted yet" in etcd.gate()
+
+
+@pytest.mark.parametrize("more", ["    # - --log-level=debug\n", "\n  \r\n"])
+def test_removing_a_comment_from_a_manifest_needs_no_restart(etcd, more):
+    etcd.write(100, 8, more)
+    etcd.declare(100, 8)
+    assert etcd.gate() == ""
+
+
+def test_a_restart_is_demanded_by_deleting_the_copy_until_the_next_change(etcd):
+    etcd.declare(100, 8)
+    etcd.machine.does(f"rm {manifests.BEFORE}/etcd.yaml")
+    assert "it has not been restarted yet" in etcd.gate()
+    etcd.declare(100, 8)
+    assert etcd.gate() == ""
 
 
 def test_a_gate_restores_a_manifest_that_got_lost_in_a_power_cut(sandbox: Sandbox) -> None:
