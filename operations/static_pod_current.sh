@@ -1,8 +1,12 @@
 # shellcheck shell=sh
 # Succeeds if a process has every flag of the manifest and was started for it. An old process counts
-# too if the manifest is the same as before, apart from comments: then kubelet does not restart the pod.
+# too if it has run beside the same manifest before: then kubelet does not restart the pod. Without
+# the manifest's copy, only a new process counts.
 : "${container?}" "${manifest?}" "${before?}"
-settings() { sed 's/[[:space:]]*$//; /^[[:space:]]*#/d; /^$/d' "$1" 2>/dev/null; }
+is_unchanged() { # PID
+	[ -e "$before.yaml" ] || return 1
+	cmp -s "$before.yaml" "$manifest" || grep -sqx "$1 $(manifest_sum "$manifest")" "$before.seen"
+}
 reason='it does not run'
 pids=$(static_pod_pids "$container") || reason='the container runtime does not answer'
 for pid in $pids; do
@@ -10,8 +14,7 @@ for pid in $pids; do
 		!flags { has[$0]; next }
 		sub(/^ *- --/, "--") && !($0 in has) { print "it runs without " $0; exit 1 }
 		END { if (!flags) exit 1 }' - flags=1 "$manifest") || continue
-	if grep -qx "$pid" "$before.pids" 2>/dev/null &&
-		[ "$(settings "$before.yaml")" != "$(settings "$manifest")" ]; then
+	if grep -qx "$pid" "$before.pids" 2>/dev/null && ! is_unchanged "$pid"; then
 		reason="it has not been restarted yet; kubelet starts it again if its process $pid ends"
 		continue
 	fi

@@ -223,9 +223,9 @@ class StaticPod:
         self.machine.program("crictl", CRICTL)
         self.machine.program("etcd", ENDLESS)
 
-    def write(self, heartbeat, patience, more=""):
+    def write(self, heartbeat, patience, end="\n"):
         text = MANIFEST.format(heartbeat=heartbeat, patience=patience)
-        self.machine.write(f"{kept.FOLDER}/etcd.yaml", text + more)
+        self.machine.write(f"{kept.FOLDER}/etcd.yaml", text.rstrip() + end)
 
     def declare(self, heartbeat, patience):
         """Writes the files as a change of the control plane's layer does."""
@@ -274,15 +274,29 @@ def test_a_pod_that_has_outlived_a_change_counts_when_the_change_is_undone(etcd)
     assert etcd.gate() == ""
 
 
-def test_a_pod_that_has_outlived_a_change_does_not_count_when_the_change_is_repeated(etcd):
+def test_a_manifest_of_an_earlier_process_does_not_count_for_the_present_one(etcd):
     etcd.declare(100, 60)
-    etcd.declare(100, 60)
+    etcd.restart(100)
+    etcd.declare(100, 8)
     assert "it has not been restarted yet" in etcd.gate()
 
 
-@pytest.mark.parametrize("more", ["    # - --log-level=debug\n", "\n  \r\n"])
-def test_removing_a_comment_from_a_manifest_needs_no_restart(etcd, more):
-    etcd.write(100, 8, more)
+def test_a_manifest_that_was_only_formatted_by_hand_counts_at_the_next_change(etcd):
+    etcd.declare(100, 8)
+    etcd.write(100, " 8")
+    etcd.machine.does(manifests.remember_manifests())
+    assert etcd.gate() == ""
+
+
+def test_the_files_of_release_0_5_0_suffice(etcd):
+    etcd.declare(100, 8)
+    etcd.machine.does(f"rm {manifests.BEFORE}/etcd.seen")
+    assert etcd.gate() == ""
+
+
+@pytest.mark.parametrize("end", ["\n    # - --log-level=debug\n", " # a note\n", "\r\n  \n"])
+def test_removing_a_comment_from_a_manifest_needs_no_restart(etcd, end):
+    etcd.write(100, 8, end)
     etcd.declare(100, 8)
     assert etcd.gate() == ""
 
