@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Succeeds if a process has every flag of the manifest and was started for it. An old process counts
+# Succeeds if the process has every flag of the manifest and was started for it. An old process counts
 # too if it has run beside the same manifest before: then kubelet does not restart the pod. Without
 # the manifest's copy, only a new process counts.
 : "${container?}" "${manifest?}" "${before?}"
@@ -7,19 +7,18 @@ is_unchanged() { # PID
 	[ -e "$before.yaml" ] || return 1
 	cmp -s "$before.yaml" "$manifest" || grep -sqx "$1 $(manifest_sum "$manifest")" "$before.seen"
 }
-reason='it does not run'
-pids=$(static_pod_pids "$container") || reason='the container runtime does not answer'
+fail() { echo "$1"; exit 1; }
+pids=$(static_pod_pids "$container") || fail 'the container runtime does not answer'
+[ -n "$pids" ] || fail 'it does not run'
+# Each process must count: a restarted kubelet starts the new pod while the old one holds the port.
 for pid in $pids; do
 	reason=$(tr '\0' '\n' <"/proc/$pid/cmdline" | awk '
 		!flags { has[$0]; next }
 		sub(/^ *- --/, "--") && !($0 in has) { print "it runs without " $0; exit 1 }
-		END { if (!flags) exit 1 }' - flags=1 "$manifest") || continue
+		END { if (!flags) exit 1 }' - flags=1 "$manifest") || fail "$reason"
 	if grep -qx "$pid" "$before.pids" 2>/dev/null && ! is_unchanged "$pid"; then
-		reason="it has not been restarted yet; kubelet starts it again if its process $pid ends"
-		continue
+		fail "it has not been restarted yet; kubelet starts it again if its process $pid ends"
 	fi
-	echo 'it does'
-	exit 0
 done
-echo "$reason"
-exit 1
+echo 'it does'
+exit 0

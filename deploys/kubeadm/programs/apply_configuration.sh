@@ -45,9 +45,9 @@ etcd_is_unchanged() (
 		cmp -s "$folder/etcd.yaml" /etc/kubernetes/manifests/etcd.yaml
 )
 
-eval "$remember"
 if within 10 api_is_ready; then update_cluster; else touch "$unfinished"; fi
 etcd_is_unchanged || eval "$move_leader"
+eval "$remember" # not earlier, because a pod may restart while the addons roll out
 kubeadm init phase control-plane all --config "$config" >/dev/null
 kubeadm init phase etcd local --config "$config" >/dev/null
 prepare_kubelet

@@ -30,7 +30,8 @@ api_is_ready() { [ ! -e /down ]; }
 api_works() { [ ! -e /stays-down ]; }
 """
 UPLOAD, OLD_PODS = "upload-config all", "wait for the old pods"
-STATIC_PODS = ["control-plane all", "etcd local", "kubelet-start --config"]
+# The processes are stored last, because one may restart while the addons roll out.
+STATIC_PODS = ["remember", "control-plane all", "etcd local", "kubelet-start --config"]
 
 
 @pytest.mark.parametrize(
@@ -94,7 +95,7 @@ def apply(machine, changed):
         config="/config",
         recorded="/recorded",
         addons=("kube-proxy", "coredns"),
-        remember=":",
+        remember="echo remember >> /calls",
         keep=":",
         restart=":",
         move_leader="echo move-leader >> /calls",

@@ -232,13 +232,16 @@ class StaticPod:
         self.machine.does(manifests.remember_manifests())
         self.write(heartbeat, patience)
 
-    def restart(self, heartbeat):
+    def start(self, heartbeat):
         self.machine.does(
-            "pkill -x etcd; while pgrep -r RS -x etcd; do sleep 0.1; done; "
             "setsid /usr/local/bin/etcd --data-dir=/var/lib/etcd "
             f"--heartbeat-interval={heartbeat} >/dev/null 2>&1 </dev/null & "
-            "until pgrep -r RS -x etcd; do sleep 0.1; done"
+            "until pgrep -r RS -x etcd | grep -qx $!; do sleep 0.1; done"
         )
+
+    def restart(self, heartbeat):
+        self.machine.does("pkill -x etcd; while pgrep -r RS -x etcd; do sleep 0.1; done")
+        self.start(heartbeat)
 
     def gate(self):
         return gate_output(self.machine, conditions.static_pods_current()[0])
@@ -266,6 +269,12 @@ def test_an_old_static_pod_does_not_count_as_restarted(etcd):
     assert "it has not been restarted yet" in etcd.gate()
     etcd.restart(250)
     assert etcd.gate() == ""
+
+
+def test_a_new_process_does_not_count_while_the_old_one_holds_the_port(etcd):
+    etcd.declare(250, 8)
+    etcd.start(250)
+    assert "it runs without --heartbeat-interval=250" in etcd.gate()
 
 
 def test_a_pod_that_has_outlived_a_change_counts_when_the_change_is_undone(etcd):
