@@ -198,7 +198,8 @@ class Collector:
         programs = os.path.dirname(sys.executable)
         for number, word in enumerate(words):
             folder, program = os.path.split(word)
-            if folder == programs and program.startswith(("python", "pyinfra")):
+            # The whole name, because a shell's command line may also begin with our Python.
+            if folder == programs and re.fullmatch(r"python[\d.]*|pyinfra", program):
                 rest = words[number + program.startswith("python") :]
                 if not re.fullmatch(r"-[A-Z]*S[A-Z]*", "".join(rest[:1])):  # -S skips .pth files
                     shown = " ".join(" ".join(words[number : number + 3]).split())[:200]

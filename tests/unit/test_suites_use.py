@@ -56,6 +56,7 @@ def test_it(rig):
     list(Path("platform/listed").iterdir())
     subprocess.run(["cat", "docs/given.md"], check=True)
     subprocess.run(f"ls {os.getcwd()}/docs/folder", shell=True, check=True)
+    subprocess.run(f"{sys.executable} -c pass", shell=True, check=True)
 """
 RIG = """
 @pytest.fixture(scope="session")
