@@ -37,7 +37,7 @@ def test_a_new_mainboard_as_the_manual_describes_it(rig):
     replace_mainboard(rig, macs)
     assert not bond(rig, MACHINE).legs
     port = rig.root(MACHINE, f"ip -br link | grep {macs[machine.nics[0].mac]}").split()[0]
-    at_console, _ = manual.commands("operate/nodes.md", "Replace a mainboard")
+    (at_console,) = manual.commands("operate/nodes.md", "Replace a mainboard")
     rig.root(MACHINE, at_console.replace("enp3s0", port), BOOTED_S)
     rig.root(MACHINE, f"until ping -c1 -W1 {rig.site.network.gateway}; do sleep 1; done")
     done = apply(rig, "mainboard", site, "--data", f"new_hardware={MACHINE}")
