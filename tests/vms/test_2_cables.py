@@ -22,6 +22,8 @@ from tests.vms.twin import MACHINE, SETTLED_S, report_of, settle, vms
 
 pytestmark = pytest.mark.long
 FLOWS, DATAGRAMS = 300, 60_000
+ON_THE_LEG = 10_000  # packets; about 100 are lost, and the report ignores up to 30
+FLOOD_S = 300
 THIEF = "thief"
 LLDP_S = 120
 ETHERTYPE_FOR_EXPERIMENTS = 0x88B5  # IEEE 802.1
@@ -59,7 +61,7 @@ def test_a_leg_with_one_percent_packet_loss_is_found_by_its_counters(rig: Rig) -
     leg, *others = legs(rig)
     lossy.begin(rig, MACHINE, leg)
     try:
-        flood(rig)
+        flood_leg(rig, leg)
     finally:
         lossy.end(rig, MACHINE, leg)
     rc, said = report_of(rig)
@@ -117,6 +119,20 @@ def negotiate(rig: Rig, leg: str, mbps: int) -> None:
     """Acts like a cable with two broken wires: the link comes back with another speed."""
     speed = f"ethtool -s {leg} speed {mbps} duplex full"
     rig.root(MACHINE, f"ip link set {leg} down; {speed}; ip link set {leg} up")
+
+
+def flood_leg(rig: Rig, leg: str) -> None:
+    """Floods until this leg has received enough. The switch may spread the flows unevenly."""
+    counter = f"cat /sys/class/net/{leg}/statistics/rx_packets"
+    before = int(rig.root(MACHINE, counter))
+
+    def too_few() -> str:
+        flood(rig)
+        received = int(rig.root(MACHINE, counter)) - before
+        print(f"{leg} has received {received} packets")
+        return "" if received >= ON_THE_LEG else f"only {received} packets"
+
+    wait_for([Condition(f"{leg} receives the flood", too_few)], FLOOD_S)
 
 
 def flood(rig: Rig) -> None:
