@@ -22,7 +22,7 @@ from tests.vms.twin import MACHINE, SETTLED_S, report_of, settle, vms
 
 pytestmark = pytest.mark.long
 FLOWS, DATAGRAMS = 300, 60_000
-ON_THE_LEG = 10_000  # packets; about 100 are lost, and the report ignores up to 30
+ON_THE_LEG = 10_000  # packets; 1 % of them is well above DROPPED_AT_BOOT of the report
 FLOOD_S = 300
 THIEF = "thief"
 LLDP_S = 120
