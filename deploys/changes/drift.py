@@ -50,7 +50,7 @@ def findings(observed: Observed, others: Iterable[Finding]) -> Iterator[Finding]
     ours = {one for one in read.changes if is_declared((one.kind, one.name), Item(one.old), keys)}
     effects = [c for c in read.changes if c.name in named and c.kind in RULES and c not in ours]
     yield from (replace(_finding(observed.name, c), cause=named[c.name]) for c in effects)
-    explained = {*ours, *effects}
+    explained = {*ours, *effects, *filter(_is_new_runtime_folder, read.changes)}
     for one in read.changes:
         if one.kind == "password":
             subject = f"password logins {one.name}"
@@ -78,6 +78,17 @@ def _names(finding: Finding) -> Iterator[str]:
         yield from (f"address {address}/{length} on {device}" for length in range(8, 32))
     elif finding.rule == "vip.arp-setting":
         yield finding.subject.replace("/", ".")
+
+
+def _is_new_runtime_folder(change: Change) -> bool:
+    """Return whether this is a new folder in /run that counts only for its contents.
+
+    systemd creates empty ones: on Debian 13, systemd-network-generator does at each boot once
+    networkd is enabled. See context_save() in
+    https://github.com/systemd/systemd/blob/v257/src/network/generator/main.c
+    """
+    is_new = (change.kind, change.old, change.new) == ("file", "", "folder 755 0:0")
+    return is_new and change.name.startswith("/run/")
 
 
 def _by_folder(changes: list[Change], explained: Collection[Change]) -> Iterator[Change]:

@@ -94,3 +94,28 @@ def test_password_logins_and_an_unusable_record_always_count():
 def test_a_first_record_of_an_existing_machine_is_named(capsys):
     assert drift(changes=(), as_found=AT) == 0
     assert "before the first record, on 2026-07-01" in " ".join(capsys.readouterr().out.split())
+
+
+def _new(path, value="folder 755 0:0"):
+    return replace(FILE, name=path, new=value)
+
+
+NETWORKD, CONTROL = "/run/systemd/network", "/run/systemd/system.control"
+
+
+@pytest.mark.parametrize(
+    ("changes", "listed"),
+    [
+        ((_new(NETWORKD),), []),
+        ((_new(CONTROL), _new(f"{CONTROL}/cron.service.d")), []),
+        ((_new(NETWORKD), _new(f"{NETWORKD}/a.link", FILE.new)), [f"{NETWORKD}/a.link"]),
+        ((_new(NETWORKD), *(_new(f"{NETWORKD}/{n}.link", FILE.new) for n in "ab")), [NETWORKD]),
+        ((_new(NETWORKD, "folder 777 0:0"),), [NETWORKD]),
+        ((_new(NETWORKD, "folder 755 1000:0"),), [NETWORKD]),
+        ((replace(_new(NETWORKD), old="folder 700 0:0"),), [NETWORKD]),
+        ((_new("/etc/tea"),), ["/etc/tea"]),
+    ],
+)
+def test_an_empty_folder_that_root_creates_in_run_is_no_change(changes, listed, capsys):
+    assert drift(COUNT, changes=changes) == (2 if listed else 0)
+    assert set(re.findall(r"(/\S+) @", capsys.readouterr().out)) == set(listed)
