@@ -57,6 +57,10 @@ def drift_reader(rig: Rig) -> Iterator[Reader]:
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
     public = key.with_suffix(".pub").read_text().strip()
     yield Reader(rig, str(key), str(sites.changed(rig, "reader", f"reader={public!r}")))
+    remove_reader(rig)
+
+
+def remove_reader(rig: Rig) -> None:
     if remains(rig):
         gone = deploy(rig, "reader-gone")
         assert gone.returncode == 0, gone.output[-3000:]
@@ -84,6 +88,7 @@ def at(rig: Rig, name: str) -> str:
 def test_a_deploy_adds_the_reader_and_a_second_one_changes_nothing(
     rig: Rig, drift_reader: Reader
 ) -> None:
+    remove_reader(rig)  # if this test is repeated, its first attempt has created the account
     running = fingerprint.running(rig)
     predicted = predict(rig, "predict-reader", drift_reader.site)
     made = deploy(rig, "reader", "--json", inventory=drift_reader.site)
