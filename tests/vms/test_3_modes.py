@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from homelab_tools.lab.plan import GATEWAY, LEGS
+from homelab_tools.lab.plan import GATEWAY
 from tests.e2e.support.report import Report
 from tests.e2e.support.rig import Rig
 from tests.e2e.support.waiting import Condition, wait_for
@@ -50,8 +50,8 @@ MODES = [
 @pytest.mark.parametrize("mode", MODES, ids=lambda mode: mode.name)
 def test_a_mode(rig: Rig, report: Report, repeats: int, mode: Mode) -> None:
     change_to(rig, mode)
-    for number in range(repeats):
-        lost = a_leg_is_cut(rig, 1 + number % LEGS)
+    for _ in range(repeats):
+        lost = a_leg_is_cut(rig)
         report.put(
             f"{mode.name}-cut",
             f"{mode.name}: a leg is cut and connected again",
@@ -59,6 +59,7 @@ def test_a_mode(rig: Rig, report: Report, repeats: int, mode: Mode) -> None:
             loss_figures(lost),
         )
         silent, noticed = a_leg_is_silent(rig, mode)
+        assert silent.lost or mode.mode == "broadcast", "the ping did not use the silent leg"
         figures = loss_figures(silent) | (
             {} if noticed is None else {"noticed after": round(noticed, 1)}
         )
@@ -82,8 +83,9 @@ def change_to(rig: Rig, mode: Mode) -> None:
     settle(rig)
 
 
-def a_leg_is_cut(rig: Rig, leg: int) -> Lost:
+def a_leg_is_cut(rig: Rig) -> Lost:
     with Pinging(rig, rig.address(MACHINE)) as pinging:
+        leg = leg_in_use(rig)
         vms(rig).cut_leg(MACHINE, leg)
         time.sleep(3)
         vms(rig).heal_leg(MACHINE, leg)
@@ -93,8 +95,8 @@ def a_leg_is_cut(rig: Rig, leg: int) -> Lost:
 
 def a_leg_is_silent(rig: Rig, mode: Mode) -> tuple[Lost, float | None]:
     """The lost packets, and the seconds until the machine stopped using the leg (None: never)."""
-    noticed, leg = None, leg_in_use(rig)
     with Pinging(rig, rig.address(MACHINE)) as pinging:
+        noticed, leg = None, leg_in_use(rig)
         began = vms(rig).silence_leg(MACHINE, leg)
         if mode.notices_s is None:
             time.sleep(HOLD_S)
@@ -107,10 +109,14 @@ def a_leg_is_silent(rig: Rig, mode: Mode) -> tuple[Lost, float | None]:
 
 
 def leg_in_use(rig):
-    """The active leg in the modes that have one, because a silent backup leg loses nothing."""
-    found, macs = bond(rig, MACHINE), vms(rig).machine(MACHINE).leg_macs
-    active = [leg.permanent_mac for leg in found.legs if leg.name == found.active_leg]
-    return 1 + macs.index(active[0]) if active else 1
+    """The leg that sends the answers to the running ping, because a fault of another leg may lose
+    nothing. A hash can choose another leg for each ping."""
+    macs = vms(rig).machine(MACHINE).leg_macs
+    legs = sorted(bond(rig, MACHINE).legs, key=lambda leg: macs.index(leg.permanent_mac))
+    count = "cat " + " ".join(f"/sys/class/net/{leg.name}/statistics/tx_packets" for leg in legs)
+    before, after = rig.root(MACHINE, f"{count}; echo; sleep 3; {count}").split("\n\n")
+    sent = [int(new) - int(old) for old, new in zip(before.split(), after.split(), strict=True)]
+    return 1 + sent.index(max(sent))
 
 
 def loss_figures(lost: Lost) -> dict[str, float]:
