@@ -13,11 +13,11 @@ import pytest
 
 from homelab.switch import cabling
 from homelab.switch.machine_legs import ask_machines
-from homelab_tools.lab.plan import LEGS
 from tests.e2e.support.rig import INVENTORY, Rig
 from tests.e2e.support.waiting import Condition, wait_for
 from tests.vms import lossy
 from tests.vms.bond import Pinging, bond
+from tests.vms.legs import leg_names
 from tests.vms.twin import MACHINE, SETTLED_S, report_of, settle, vms
 
 pytestmark = pytest.mark.long
@@ -36,7 +36,7 @@ def wait_for_all_legs(rig: Rig) -> None:
 
 
 def test_a_leg_of_another_speed_leaves_the_aggregator(rig: Rig) -> None:
-    leg = legs(rig)[2]
+    leg = leg_names(rig, MACHINE)[2]
     negotiate(rig, leg, 100)
     try:
         wait_for(
@@ -58,7 +58,7 @@ def test_a_leg_of_another_speed_leaves_the_aggregator(rig: Rig) -> None:
 
 def test_a_leg_with_one_percent_packet_loss_is_found_by_its_counters(rig: Rig) -> None:
     """The link is up and LACP reports no error, so only the counters show the loss."""
-    leg, *others = legs(rig)
+    leg, *others = leg_names(rig, MACHINE)
     lossy.begin(rig, MACHINE, leg)
     try:
         flood_leg(rig, leg)
@@ -104,15 +104,6 @@ def test_lldp_shows_the_switch_port_of_each_leg(rig: Rig, monkeypatch) -> None:
         wait_for([Condition("each hears its port", lambda: _heard(wanted))], LLDP_S)
     finally:
         rig.root(MACHINE, "systemctl stop lldpd")
-
-
-def legs(rig: Rig) -> list[str]:
-    """The names of the bond's legs on the machine, leg 1 first."""
-    there = bond(rig, MACHINE)
-    assert there is not None
-    assert len(there.legs) == LEGS
-    order = vms(rig).machine(MACHINE).leg_macs
-    return [leg.name for leg in sorted(there.legs, key=lambda leg: order.index(leg.permanent_mac))]
 
 
 def negotiate(rig: Rig, leg: str, mbps: int) -> None:

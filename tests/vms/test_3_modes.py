@@ -12,7 +12,8 @@ from homelab_tools.lab.plan import GATEWAY
 from tests.e2e.support.report import Report
 from tests.e2e.support.rig import Rig
 from tests.e2e.support.waiting import Condition, wait_for
-from tests.vms.bond import Lost, Pinging, bond, bond_problem
+from tests.vms.bond import Lost, Pinging, bond_problem
+from tests.vms.legs import leg_names
 from tests.vms.twin import MACHINE, change_mode, mode_of, settle, site_with_bond, vms
 
 # the duration of the fault if the mode does not detect a silent leg, and keeps losing packets
@@ -111,9 +112,8 @@ def a_leg_is_silent(rig: Rig, mode: Mode) -> tuple[Lost, float | None]:
 def leg_in_use(rig):
     """The leg that sends the answers to the running ping, because a fault of another leg may lose
     nothing. A hash can choose another leg for each ping."""
-    macs = vms(rig).machine(MACHINE).leg_macs
-    legs = sorted(bond(rig, MACHINE).legs, key=lambda leg: macs.index(leg.permanent_mac))
-    count = "cat " + " ".join(f"/sys/class/net/{leg.name}/statistics/tx_packets" for leg in legs)
+    legs = leg_names(rig, MACHINE)
+    count = "cat " + " ".join(f"/sys/class/net/{leg}/statistics/tx_packets" for leg in legs)
     before, after = rig.root(MACHINE, f"{count}; echo; sleep 3; {count}").split("\n\n")
     sent = [int(new) - int(old) for old, new in zip(before.split(), after.split(), strict=True)]
     return 1 + sent.index(max(sent))
