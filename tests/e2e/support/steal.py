@@ -4,8 +4,9 @@ HAProxy, keepalived and etcd compare the time with their limits. Where a third o
 is missing, they take healthy machines out of service for minutes, and the result is worthless. The
 kernel counts this time as "steal":
 https://man7.org/linux/man-pages/man5/proc_stat.5.html
+Processors that other guests slow down have the same effect; :mod:`.slowdown` measures that.
 
-A pytest plugin for tests/e2e. The report of each failed test names the share.
+A pytest plugin for tests/e2e. The report of each failed test names both figures.
 """
 
 from __future__ import annotations
@@ -15,7 +16,10 @@ from pathlib import Path
 
 import pytest
 
+from tests.e2e.support.slowdown import Slowdown
+
 LIMIT = 5.0  # percent; a quiet machine has 1 or 2
+SLOWDOWN_LIMIT = 2.5  # a busy second thread of the same core causes up to 2, and the tests bear it
 REPEATS = 2
 PAUSE_S = 30
 STEAL = 7  # the position in /proc/stat; the two after it are contained in others
@@ -26,6 +30,13 @@ class Steal:
 
     def __init__(self) -> None:
         self.began = read_ticks()
+        self.slowdown = Slowdown()
+
+    def pytest_sessionstart(self) -> None:
+        self.slowdown.start()
+
+    def pytest_sessionfinish(self) -> None:
+        self.slowdown.stop()
 
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
         repeat = pytest.mark.flaky(reruns=REPEATS, reruns_delay=PAUSE_S, condition=self.disturbed)
@@ -35,17 +46,21 @@ class Steal:
 
     def pytest_runtest_setup(self) -> None:
         self.began = read_ticks()
+        self.slowdown.begin()
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(self) -> Generator[None, pytest.TestReport, pytest.TestReport]:
         report = yield
         if report.failed:
-            said = f"The hypervisor took {self.percent():.1f} % of it during this test."
+            said = (
+                f"The hypervisor took {self.percent():.1f} % of it during this test. The same work "
+                f"needed up to {self.slowdown.factor():.1f} times as much as at best."
+            )
             report.sections.append(("Processor time", said))
         return report
 
     def disturbed(self) -> bool:
-        return self.percent() >= LIMIT
+        return self.percent() >= LIMIT or self.slowdown.factor() >= SLOWDOWN_LIMIT
 
     def percent(self) -> float:
         passed = [now - then for now, then in zip(read_ticks(), self.began, strict=True)]
